@@ -2,13 +2,13 @@ import { readFile } from 'node:fs/promises';
 import { errorMessage } from '../api/core/errors.js';
 
 /**
- * Reads a file of named texts: an object of JSON whose values are strings.
+ * Reads a file that contains a JSON object with string values.
  *
- * @throws Error that names the file, and never what is in it
+ * @throws Error that names the file and never includes its content
  */
 export async function readEntries(path: string): Promise<Record<string, string>> {
   const text = await readFile(path, 'utf8').catch((error: unknown) => {
-    throw new Error(`"${path}" cannot be read: ${errorMessage(error)}`, {
+    throw new Error(`cannot read "${path}": ${errorMessage(error)}`, {
       cause: error,
     });
   });
@@ -16,7 +16,7 @@ export async function readEntries(path: string): Promise<Record<string, string>>
   try {
     value = JSON.parse(text);
   } catch {
-    // The message of JSON.parse quotes the text.
+    // Drop the JSON.parse error, because its message quotes the content.
     throw new Error(`"${path}" is not JSON`);
   }
   if (!isTexts(value)) throw new Error(`"${path}" is not an object whose values are strings`);

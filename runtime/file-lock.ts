@@ -6,17 +6,17 @@ import { processIdentity } from './process-identity.js';
 
 /** How to wait for a lock that another process holds. */
 export interface LockOptions {
-  /** Gives up after this many milliseconds with an error that names the holder's pid. */
+  /** Timeout in milliseconds. The error names the holder's PID. */
   timeoutMs: number;
-  /** Called once when the lock is held by someone else. */
+  /** Called once if another process holds the lock. */
   onWait?: (holderPid: number) => void;
 }
 
 /**
- * Runs `work` while holding the lock file `path`. The lock of a process that
- * has died is taken over. Meant for one machine (it looks at pids).
+ * Runs `work` while holding the lock file `path`. Takes over the lock of a process that has exited. Works only on a
+ * single machine, because it checks PIDs.
  *
- * @throws Error when another live process still holds it after `timeoutMs`.
+ * @throws Error if another live process still holds the lock after `timeoutMs`.
  */
 export async function withLock<T>(path: string, options: LockOptions, work: () => Promise<T>): Promise<T> {
   await mkdir(dirname(path), { recursive: true });
@@ -52,7 +52,7 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
   }
 }
 
-// Written under another name first, so that a lock file is never seen half-written.
+// Writes to a temporary name first, so that a lock file is never seen half-written.
 async function tryTake(path: string, content: string): Promise<boolean> {
   const draft = `${path}.${randomUUID()}`;
   await writeFile(draft, content, { mode: 0o600 });
@@ -74,7 +74,8 @@ async function removeStale(path: string, seen: string): Promise<void> {
   } catch {
     return;
   }
-  // Between reading and renaming, someone else may have cleared it and taken the lock: give that one back.
+  // Between the read and the rename, another process may have removed the stale lock and acquired it. If so, restore
+  // its lock.
   if ((await read(aside)) !== seen) await link(aside, path).catch(() => undefined);
   await rm(aside, { force: true });
 }

@@ -1,9 +1,12 @@
 import { LRUCache } from 'lru-cache';
 
-/** So many are kept: the first run of a run never changes. */
+/** Cache size. Entries need no expiry, because the first run of a chain never changes. */
 const KEPT_CALLERS = 10_000;
 
-/** The run that a chain of runs began with, for those who ask often; undefined where Temporal does not know it. */
+/**
+ * Creates a cached lookup of the first run ID in a chain of runs. It returns undefined if Temporal does not know the
+ * run.
+ */
 export function createFirstRuns(workflows: {
   describe: (workflowId: string, runId: string) => Promise<{ firstRunId: string } | undefined>;
 }): (asking: { workflowId: string; runId: string }) => Promise<string | undefined> {

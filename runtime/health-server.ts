@@ -6,7 +6,7 @@ import { requestUrl } from './request-url.js';
 
 /** A server for probes and metrics. */
 export interface HealthServer {
-  /** Ports that are served, in the order they were asked for. */
+  /** The listening ports, in the order requested. */
   ports: number[];
   close(): Promise<void>;
 }
@@ -14,9 +14,9 @@ export interface HealthServer {
 /**
  * Serves `/healthz`, `/readyz` and `/metrics`.
  *
- * @param options.metrics Prometheus text, and its content type
- * @param options.notReady says what is missing; an empty list means ready
- * @throws Error in one sentence when a port cannot be had
+ * @param options.metrics returns the Prometheus text and its content type
+ * @param options.notReady returns the reasons for not being ready; an empty list means ready
+ * @throws Error with a one-sentence message if a port is unavailable
  */
 export async function serveHealth(options: {
   host: string;
@@ -52,7 +52,7 @@ export async function serveHealth(options: {
         );
         return;
       default:
-        send(404, 'text/plain', 'serves /healthz, /readyz and /metrics\n');
+        send(404, 'text/plain', 'not found; use /healthz, /readyz or /metrics\n');
     }
   };
   const { host } = options;

@@ -1,10 +1,12 @@
 import { Histogram, Registry } from 'prom-client';
 import type { HistogramConfiguration, LabelValues } from 'prom-client';
 
-/** Names the trace of an observation; undefined outside of any. */
+/** Returns the labels that identify the current trace, or undefined outside a trace. */
 export type Exemplar = () => Record<string, string> | undefined;
 
-/** A registry whose histograms name a trace beside each bucket. That can be told in the format of OpenMetrics alone. */
+/**
+ * A registry whose histograms attach a trace exemplar to each bucket. Only the OpenMetrics format supports exemplars.
+ */
 export class ExemplarRegistry extends Registry {
   readonly exemplar: Exemplar;
   constructor(exemplar: Exemplar) {
@@ -14,14 +16,14 @@ export class ExemplarRegistry extends Registry {
   }
 }
 
-/** How the library is told of an observation with an exemplar. */
+/** The argument that the metrics library expects for an observation with an exemplar. */
 interface Observation<L extends string> {
   labels: LabelValues<L>;
   value: number;
   exemplarLabels?: Record<string, string>;
 }
 
-/** A histogram in a registry, with exemplars where the registry has them. */
+/** Creates a histogram, with exemplars if the registry supports them. */
 export function createHistogram<L extends string>(
   registry: Registry,
   config: Omit<HistogramConfiguration<L>, 'registers' | 'enableExemplars'>,
@@ -30,7 +32,7 @@ export function createHistogram<L extends string>(
   const { exemplar } = registry;
   const histogram = new Histogram<L>({ ...config, registers: [registry], enableExemplars: true });
   const observe = histogram.observe.bind(histogram) as unknown as (observation: Observation<L>) => void;
-  // With exemplars, the library observes by an object; whoever observes here need not know.
+  // With exemplars enabled, `observe` takes a single object. This adapter hides the difference from callers.
   const observeAny = (...[labels, value]: [LabelValues<L>, number] | [Observation<L>, undefined?]): void => {
     const observation = value === undefined ? labels : { labels, value };
     observe({ ...observation, exemplarLabels: exemplar() ?? {} });

@@ -6,25 +6,25 @@ import { isRefusedByTemporal } from './refused-by-temporal.js';
 
 /** A claim that was held when it was opened. */
 export interface HeldClaim {
-  /** Rejects when another installation has taken the cluster id over: then nothing may be done any more. */
+  /** Rejects when another installation takes over the cluster ID. All work must then stop. */
   readonly lost: Promise<never>;
 }
 
-/** Time between two looks while the claim is held, in milliseconds. */
+/** Check interval while the claim is held, in milliseconds. */
 const HELD_MS = 20_000;
-/** Time between two looks while it is not held: somebody waits. */
+/** Check interval while waiting for the claim. It is shorter because startup is blocked. */
 const TAKEN_MS = 5000;
 
 /**
- * Waits until this installation is the one that answers for its cluster id, and then keeps checking that it still is.
+ * Waits until this installation owns its cluster ID, and then keeps checking that it still does.
  *
- * An installation without the rights to claim goes on without a claim until it has them, and logs that once: earlier
- * releases did not grant these rights.
+ * An installation that lacks the permissions to claim the ID logs this once and runs without a claim until it has them.
+ * Earlier releases did not grant these permissions.
  *
- * @param options.renews false: only looks, as a worker does
- * @param options.where the cluster id and the place in Temporal, for people
- * @param options.isRefusedByCluster whether an error of `words` says that a right is missing
- * @param options.onWait called with the reason why nothing is begun
+ * @param options.renews if false, the claim is only checked, as in a worker
+ * @param options.where the cluster ID and the Temporal namespace, for messages
+ * @param options.isRefusedByCluster whether an error from `tokens` means that a permission is missing
+ * @param options.onWait called with the reason why no work is started
  */
 export async function holdClaim(options: {
   words: ClaimWords;
@@ -51,14 +51,14 @@ export async function holdClaim(options: {
     if (found.kind === 'unknown' && isRefused(found.error)) {
       log.warn(
         { err: found.error, cluster: where.cluster },
-        'may not claim the cluster id: another installation that was restored from the same etcd would not be noticed',
+        'no permission to claim the cluster id: another installation restored from the same etcd backup would not be detected',
       );
       break;
     }
     const problem =
       found.kind === 'taken'
         ? taken
-        : `cannot tell whether another installation has this cluster id: ${String(found.error)}`;
+        : `cannot determine whether another installation owns this cluster id: ${String(found.error)}`;
     if (problem !== shown) log.error({ cluster: where.cluster }, problem);
     shown = problem;
     onWait(problem);
@@ -69,11 +69,11 @@ export async function holdClaim(options: {
     while (!signal.aborted) {
       await sleep(heldMs, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) break;
-      // A look that fails must not stop a failover.
+      // A failed check must not stop a failover.
       const found = await claim.look().catch((error: unknown) => {
-        // Missing rights are logged at the start only.
+        // Missing permissions are logged only at startup.
         if (isRefused(error)) return;
-        log.warn({ err: error }, 'cannot tell whether this installation still has its cluster id');
+        log.warn({ err: error }, 'cannot determine whether this installation still owns its cluster id');
       });
       if (found?.kind === 'taken') throw new Error(taken);
     }
@@ -84,6 +84,4 @@ export async function holdClaim(options: {
 }
 
 const takenMessage = ({ cluster, temporal: where }: { cluster: string; temporal: string }): string =>
-  `ClusterIdentityTaken: another installation answers for cluster ${cluster} in ${where}; ` +
-  'either this cluster has a second one, though one serves all its namespaces, or another cluster was restored from the same backup of etcd. Nothing is begun here. ' +
-  'Stop the other one, and this one goes on within a minute and a half; to keep both clusters, give one of them a Temporal namespace of its own';
+  `ClusterIdentityTaken: another installation owns cluster ${cluster} in ${where}; either this cluster has a second installation (one serves all namespaces), or another cluster was restored from the same etcd backup. No runs are started here. Stop the other installation, and this one resumes within 90 seconds; to keep both clusters, give one of them its own Temporal namespace`;

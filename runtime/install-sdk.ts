@@ -4,11 +4,11 @@ import type { Logger } from 'pino';
 import { sdkLog } from './sdk-log.js';
 
 /**
- * Sets up Temporal's SDK for this process, once: its lines go to the program's log, and signals are the program's own
- * business, which has more to stop than workers.
+ * Installs the Temporal SDK runtime, once per process. SDK logs go to the process's logger. The SDK does not handle
+ * shutdown signals, because the process has more to stop than its workers.
  *
- * @param options.about what a line of the SDK is about, by the id of the workflow that it names
- * @param options.metrics how the SDK exports what it counts; absent: not at all
+ * @param options.about derives log fields from the workflow ID in an SDK log line
+ * @param options.metrics the exporter for SDK metrics; if unset, they are not exported
  */
 export function installSdk(
   log: Logger,

@@ -1,10 +1,10 @@
 import type { Server } from 'node:net';
 
 /**
- * Lets a server listen.
+ * Starts a server listening on a port.
  *
- * @param at.setting what the port comes from, for people, such as `--metrics-port`
- * @throws Error in one sentence: why the port cannot be had, and what to do
+ * @param at.setting the setting that the port comes from, such as `--metrics-port`, for error messages
+ * @throws Error with a one-sentence message that gives the cause and the fix
  */
 export function listen(server: Server, at: { host: string; port: number; setting: string }): Promise<void> {
   const { host, port, setting } = at;
@@ -23,13 +23,13 @@ export function listen(server: Server, at: { host: string; port: number; setting
 function whyNot({ code, message }: NodeJS.ErrnoException, host: string): string {
   switch (code) {
     case 'EADDRINUSE':
-      return 'is taken by somebody else: stop what listens there, or set another port';
+      return 'is already in use: stop the process that listens on it, or set another port';
     case 'EACCES':
-      return 'may not be listened on by this user: set a port above 1023';
+      return 'cannot be bound by this user: set a port above 1023';
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
-      return `cannot be listened on, as ${host} is no address of this machine: correct the host`;
+      return `cannot be bound because ${host} is not an address of this machine: correct the host`;
     default:
-      return `cannot be listened on: ${message}`;
+      return `cannot be bound: ${message}`;
   }
 }

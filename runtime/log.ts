@@ -1,31 +1,30 @@
 import { pino } from 'pino';
 import type { Logger } from 'pino';
 
-/** Most characters that wait to be written; what comes after them is dropped. */
+/** Maximum number of buffered characters. Further output is dropped. */
 const MAX_WAITING = 1 << 20;
-/** Longest text of an error, in characters: one may hold what a server was sent. */
+/** Maximum length of an error text, in characters. An error may echo the data that was sent to a server. */
 const MAX_TEXT = 1000;
-/** Its end says what was wrong. */
+/** The end of a truncated text is kept, because it states the error. */
 const END = 300;
-/** Most messages of an error and its causes that are logged, from the outermost. */
+/** Maximum number of messages logged from an error's cause chain, outermost first. */
 const CAUSES = 5;
 const FRAMES = 15;
 const FRAME = /^\s+at .{1,500}$/;
 
-/** What a log is made from. */
 export interface LogOptions {
   /** Default `info`. */
   level?: string;
   component: string;
-  /** File descriptor that is written to; default the standard output. */
+  /** The file descriptor to write to (default: standard output). */
   fd?: number;
-  /** What every line carries besides, asked for at each. */
+  /** Returns extra fields. Called for every line. */
   fields?: () => object;
 }
 
 /**
- * The log of a process: a line of JSON for each entry. If it cannot be written, as on a full disk, the process goes on:
- * lines are lost until it can be written again.
+ * Creates a process's logger, which writes one JSON line per entry. If writing fails, for example on a full disk, the
+ * process keeps running and lines are lost until writing succeeds again.
  */
 export function createLog({ level = 'info', component, fd = 1, fields }: LogOptions): Logger {
   const destination = pino.destination({ dest: fd, sync: true, maxLength: MAX_WAITING });
@@ -42,8 +41,8 @@ export function createLog({ level = 'info', component, fd = 1, fields }: LogOpti
 }
 
 /**
- * What is logged of an error: its message and those of its causes, shortened, its plain fields, and where it was
- * thrown. Never an object that it carries: that may be secret.
+ * Serializes an error's truncated message, its causes' messages, its primitive fields and its stack. Attached objects
+ * are never logged, because they may contain secrets.
  */
 function errorFields(error: unknown): unknown {
   if (typeof error === 'string') return brief(error);
@@ -70,7 +69,7 @@ const brief = (text: string): string =>
     ? text
     : `${text.slice(0, MAX_TEXT - END)}… (${text.length} characters) …${text.slice(-END)}`;
 
-/** A stack without the message that it begins with. */
+/** Returns the stack frames without the leading message. */
 const framesOf = ({ stack = '' }: Error): string =>
   stack
     .split('\n')

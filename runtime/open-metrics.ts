@@ -1,11 +1,11 @@
-/** Metrics of several sources on one page of OpenMetrics. */
+/** Merges metrics from several sources into one OpenMetrics page. */
 
 const END = '# EOF\n';
 const COUNTER = /^# TYPE (\S+)_total counter$/gm;
 
 /**
- * Puts a page in the older text format of Prometheus behind one of OpenMetrics: there counters are named without their
- * ending where their type and help are told, empty lines are not allowed, and the last line is its end.
+ * Appends a page in the older Prometheus text format to an OpenMetrics page. In OpenMetrics, the TYPE and HELP lines of
+ * a counter omit the `_total` suffix, empty lines are not allowed, and the page ends with `# EOF`.
  */
 export function joinOpenMetrics(page: string, text: string): string {
   const counters = new Set([...text.matchAll(COUNTER)].map(([, name = '']) => name));

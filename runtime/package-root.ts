@@ -3,10 +3,10 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /**
- * The package's own root folder, found from this module upwards: so files that are not part of a program (definitions, Go
- * modules, workflow bundles) are found from the sources, from `dist/` and from a bundled program alike.
+ * Finds the package's root directory by searching upward from this module. This locates data files (CRDs, Go modules,
+ * workflow bundles) whether the code runs from source, from `dist/` or from a bundle.
  *
- * @throws Error when no folder above has a package.json
+ * @throws Error if no parent directory has a package.json
  */
 export function packageRoot(from: string = dirname(fileURLToPath(import.meta.url))): string {
   for (let folder = from; ; folder = dirname(folder)) {

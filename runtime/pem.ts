@@ -1,10 +1,10 @@
-/** Certificates and keys that somebody else keeps: whether they are good, said before anybody is met with them. */
+/** Validates user-supplied certificates and keys before they are used in a TLS handshake. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { errorMessage } from '../api/core/errors.js';
 
-/** A certificate or key, and what people call it. */
+/** A certificate or key, with a label for messages. */
 export interface Pem {
   called: string;
   text: string;
@@ -13,40 +13,40 @@ export interface Pem {
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /**
- * Reads a file.
+ * Reads a PEM file.
  *
- * @param called with the setting that it comes from
- * @throws Error in one sentence
+ * @param label names the file and the setting that it comes from
+ * @throws Error with a one-sentence message
  */
 export function readPem(path: string, called: string): Pem {
   try {
     return { called, text: readFileSync(path, 'utf8') };
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
-    const why = isMissing ? 'there is no such file' : errorMessage(error);
-    throw new Error(`${called} cannot be read: ${why}; mount it, or correct the path`, { cause: error });
+    const why = isMissing ? 'no such file' : errorMessage(error);
+    throw new Error(`cannot read ${called}: ${why}; mount it, or correct the path`, { cause: error });
   }
 }
 
 /**
- * Checks a certificate with its key.
+ * Validates a certificate and its key.
  *
- * @returns the certificate, the first of its text
- * @throws Error in one sentence: it cannot be read, has expired, or is of another key
+ * @returns the first certificate in the PEM text
+ * @throws Error with a one-sentence message if it is unparsable, has expired, or does not match the key
  */
 export function checkPair(cert: Pem, key: Pem, now: Date): X509Certificate {
   const certificate = certificateOf(cert, now);
   if (!certificate.checkPrivateKey(keyOf(key)))
     throw new Error(
-      `${cert.called} does not belong to ${key.called}: put the certificate and the key of one pair there`,
+      `${cert.called} does not match ${key.called}: provide a certificate and key from the same pair`,
     );
   return certificate;
 }
 
 /**
- * Checks a bundle of authorities. Some may have expired, as long as one has not.
+ * Validates a CA bundle. Expired certificates are allowed as long as one certificate is valid.
  *
- * @throws Error in one sentence
+ * @throws Error with a one-sentence message
  */
 export function checkAuthorities({ called, text }: Pem, now: Date): void {
   const [first = text, ...others] = text.match(CERTIFICATE) ?? [];
@@ -66,14 +66,14 @@ function certificateOf({ called, text }: Pem, now: Date): X509Certificate {
   try {
     certificate = new X509Certificate(text);
   } catch (error) {
-    throw new Error(`${called} is no certificate in PEM: put one there`, { cause: error });
+    throw new Error(`${called} is not a PEM certificate: replace it with one`, { cause: error });
   }
   const from = new Date(certificate.validFrom);
   const until = new Date(certificate.validTo);
-  if (until <= now) throw new Error(`${called} has expired on ${until.toISOString()}: put a new one there`);
+  if (until <= now) throw new Error(`${called} expired on ${until.toISOString()}: renew it`);
   if (from > now)
     throw new Error(
-      `${called} is valid from ${from.toISOString()} on only: put another one there, or set the clock`,
+      `${called} is not valid before ${from.toISOString()}: replace it, or correct the system clock`,
     );
   return certificate;
 }
@@ -82,7 +82,7 @@ function keyOf({ called, text }: Pem): KeyObject {
   try {
     return createPrivateKey(text);
   } catch (error) {
-    throw new Error(`${called} is no private key in PEM without a passphrase: put one there`, {
+    throw new Error(`${called} is not an unencrypted PEM private key: replace it with one`, {
       cause: error,
     });
   }

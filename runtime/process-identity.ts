@@ -2,12 +2,11 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 
 /**
- * A string that no other process, before or after, has together with the same
- * pid: a pid alone is reused by the system, and signalling a stranger must not
- * happen. On Linux it is boot id + start time in clock ticks, elsewhere the
- * start time `ps` prints.
+ * Returns a string that, together with the PID, uniquely identifies a process. PIDs are reused, and an unrelated
+ * process must never be signaled. On Linux it is the boot ID plus the start time in clock ticks. Elsewhere it is the
+ * start time that `ps` prints.
  *
- * @returns undefined when the process does not exist or is a zombie.
+ * @returns undefined if the process does not exist or is a zombie.
  */
 export async function processIdentity(pid: number): Promise<string | undefined> {
   const [start, boot] = await Promise.all([processStart(pid), isLinux() ? bootId() : undefined]);
@@ -16,18 +15,22 @@ export async function processIdentity(pid: number): Promise<string | undefined> 
 
 const isLinux = (): boolean => process.platform === 'linux';
 
-/** A string that is another one after each start of the machine. @throws Error where the system tells none */
+/**
+ * Returns an ID that changes with every boot.
+ *
+ * @throws Error if the system does not provide one
+ */
 export async function bootId(): Promise<string> {
   if (isLinux()) return (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim();
   const printed = await output('sysctl', ['-n', 'kern.bootsessionuuid']);
-  if (printed === undefined) throw new Error('sysctl does not tell kern.bootsessionuuid');
+  if (printed === undefined) throw new Error('cannot read kern.bootsessionuuid with sysctl');
   return printed.trim();
 }
 
 /**
- * When a process began: on Linux in clock ticks since the machine was started, elsewhere as `ps` prints it.
+ * Returns a process's start time: in clock ticks since boot on Linux, and as `ps` prints it elsewhere.
  *
- * @returns undefined when the process does not exist or is a zombie
+ * @returns undefined if the process does not exist or is a zombie
  */
 export async function processStart(pid: number): Promise<string | undefined> {
   if (isLinux()) {
@@ -47,18 +50,18 @@ const output = (command: string, args: string[]): Promise<string | undefined> =>
     execFile(command, args, (error, stdout) => resolve(error ? undefined : stdout));
   });
 
-/** What is read of a `/proc/<pid>/stat` line. */
+/** Selected fields of a `/proc/<pid>/stat` line. */
 export interface ProcStat {
   /** One letter. */
   state: string;
   session: number;
-  /** Clock ticks since the machine was started. */
+  /** Clock ticks since boot. */
   startTicks: string;
 }
 
 /** The state letter, session and start time (fields 3, 6 and 22) of a `/proc/<pid>/stat` line. */
 export function parseProcStat(line: string): ProcStat | undefined {
-  // The second field is the program's name in parentheses and may itself hold spaces and parentheses.
+  // The second field is the executable's name in parentheses, which can itself contain spaces and parentheses.
   const fields = line.slice(line.lastIndexOf(')') + 2).split(' ');
   const state = fields[0];
   const session = fields[3];

@@ -8,7 +8,7 @@ import { requestUrl } from '../request-url.js';
 
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
 
-/** Payloads as the Web UI and the `temporal` command send them: bytes in base64. */
+/** Payloads as the Web UI and the `temporal` CLI send them, with bytes in base64. */
 const bodySchema = z.object({
   payloads: z
     .array(
@@ -20,27 +20,26 @@ const bodySchema = z.object({
     .max(10_000),
 });
 
-/** Decides whether a request may have payloads opened: returns undefined, or why not. */
+/** Authorizes a codec request. Returns undefined to allow it, or the reason for denying it. */
 export type Authorize = (request: {
-  /** Token of `Authorization: Bearer`. */
+  /** The token from `Authorization: Bearer`. */
   token: string | undefined;
-  /** Temporal namespace that the Web UI looks at. */
+  /** The Temporal namespace that the Web UI is showing. */
   namespace: string | undefined;
 }) => Promise<{ status: 401 | 403; message: string } | undefined>;
 
-/** What a codec endpoint is made of. */
 export interface CodecEndpointOptions {
   codec: PayloadCodec;
   authorize: Authorize;
-  /** Origins of the Web UI, such as `http://localhost:8233`: no other page's scripts may ask. */
+  /** Allowed Web UI origins, such as `http://localhost:8233`. Scripts from other origins are rejected. */
   origins: readonly string[];
-  /** Answer only to a `Host` that is a loopback name or address: a page cannot get here by renaming itself. */
+  /** Accepts only a loopback name or address in the `Host` header, which prevents DNS rebinding. */
   loopbackOnly: boolean;
 }
 
 /**
- * Serves `POST /decode` and `POST /encode`, Temporal's remote codec: the Web UI and the `temporal` command show and
- * send encrypted payloads through it, for those who may.
+ * Serves Temporal's remote codec protocol (`POST /decode` and `POST /encode`). The Web UI and the `temporal` CLI use it
+ * to display and send encrypted payloads for authorized users.
  */
 export function createCodecEndpoint(options: CodecEndpointOptions): Server {
   const listener: RequestListener = (request, response) => {
@@ -58,13 +57,13 @@ async function answer(
 ): Promise<void> {
   const { codec, authorize, origins, loopbackOnly } = options;
   if (loopbackOnly && !isLoopback(request.headers.host)) {
-    refuse(response, 403, 'this endpoint answers to loopback names only');
+    refuse(response, 403, 'this endpoint accepts only loopback host names');
     return;
   }
   const { origin } = request.headers;
   if (origin !== undefined) {
     if (!origins.includes(origin)) {
-      refuse(response, 403, `pages of ${origin} may not ask; allowed: ${origins.join(', ') || 'none'}`);
+      refuse(response, 403, `origin ${origin} is not allowed; allowed origins: ${origins.join(', ') || 'none'}`);
       return;
     }
     response.setHeader('access-control-allow-origin', origin);
@@ -80,7 +79,7 @@ async function answer(
   }
   const action = /\/(encode|decode)$/.exec(requestUrl(request).pathname)?.[1];
   if (request.method !== 'POST' || action === undefined) {
-    refuse(response, 404, 'serves POST /decode and POST /encode');
+    refuse(response, 404, 'not found; use POST /decode or POST /encode');
     return;
   }
   const refusal = await authorize({
@@ -93,7 +92,7 @@ async function answer(
   }
   const body = await read(request);
   if (body === undefined) {
-    refuse(response, 413, `a request may have ${MAX_BODY_BYTES} bytes`);
+    refuse(response, 413, `the request body exceeds the limit of ${MAX_BODY_BYTES} bytes`);
     return;
   }
   const parsed = parse(body);

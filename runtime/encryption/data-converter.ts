@@ -7,22 +7,22 @@ import { openKeyRing } from './key-ring.js';
 import { createEncryptionCodec } from './payload-codec.js';
 import type { KeySource } from './key-ring.js';
 
-/** Module that programs and the encrypted workflow bundle load to convert failures; built. */
+/** The built failure converter module, which the components and the encrypted workflow bundle load. */
 export const FAILURE_CONVERTER_PATH = join(
   packageRoot(),
   ...['dist', 'runtime', 'encryption', 'failure-converter.js'],
 );
 
-/** Whether only those who hold the keys can read what a converter writes. */
+/** Whether the converter encrypts payloads. */
 export const isEncrypted = (converter: DataConverter): boolean =>
   converter.failureConverterPath !== undefined;
 
 /**
- * The data converter of an installation: large payloads are compressed, and with keys all are encrypted. Its one codec does
- * both.
+ * Creates an installation's data converter. A single codec compresses large payloads and, if keys are configured,
+ * encrypts all payloads.
  *
- * @param options.keys a folder of keys or a source of them; absent: payloads stay in the clear
- * @throws KeyRingError when the keys cannot be used: never falls back to the clear
+ * @param options.keys a key directory or key source; if undefined, payloads are not encrypted
+ * @throws KeyringError if the keys are unusable; it never falls back to plaintext
  */
 export async function createDataConverter(options: {
   keys: string | KeySource | undefined;

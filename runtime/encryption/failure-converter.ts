@@ -1,5 +1,5 @@
-/** Loaded by path, by programs and by the workflow bundle of encrypted installations. */
+/** Loaded by path, both by the components and by the workflow bundle of an encrypted installation. */
 import { DefaultFailureConverter } from '@temporalio/common';
 
-/** Puts messages and stack traces of failures into a payload, which is then encrypted like every other. */
+/** Moves failure messages and stack traces into a payload, which is then encrypted like any other. */
 export const failureConverter = new DefaultFailureConverter({ encodeCommonAttributes: true });

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { KeyRingError } from './key-ring.js';
 import type { KeySource } from './key-ring.js';
 
-/** Reads a ring from a folder with one file per entry, as a mounted Secret is; hidden files are ignored. */
+/** Reads a keyring from a directory with one file per entry, such as a mounted Secret. Ignores hidden files. */
 export function keyFolder(path: string): KeySource {
   return async () => {
     const names = await readdir(path).catch((error: unknown) => {
-      throw new KeyRingError(`the folder of encryption keys "${path}" cannot be read: ${String(error)}`, {
+      throw new KeyRingError(`cannot read the encryption key directory "${path}": ${String(error)}`, {
         cause: error,
       });
     });

@@ -1,42 +1,41 @@
-/** Entry of the ring that names the key new payloads are encrypted with. */
+/** The keyring entry that names the key for encrypting new payloads. */
 const ACTIVE = 'active';
 const KEY_BYTES = 32;
 const KEY_ID = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
-/** A key and its name. */
 export interface EncryptionKey {
   id: string;
   /** 32 bytes. */
   secret: Buffer;
 }
 
-/** The keys of one moment. */
+/** A snapshot of a keyring. */
 export interface Keys {
   active: EncryptionKey;
   byId: ReadonlyMap<string, EncryptionKey>;
 }
 
-/** Reads the entries of a ring, by name: from a folder, or from a Secret. */
+/** Reads a keyring's entries from a directory or a Secret. */
 export type KeySource = () => Promise<Readonly<Record<string, string>>>;
 
-/** Keys that may be rotated while programs run. */
+/** Keys that can be rotated without a restart. */
 export interface KeyRing {
   /** The key for new payloads. */
   active(): Promise<EncryptionKey>;
-  /** The key of an id; looked for once more at its source before it counts as unknown. */
+  /** Finds a key by ID. Reloads the source once before treating the ID as unknown. */
   find(id: string): Promise<EncryptionKey | undefined>;
 }
 
-/** A ring that cannot be used; says which entry, and what is allowed. */
+/** An unusable keyring. The message names the entry and the expected format. */
 export class KeyRingError extends Error {
-  override name = 'KeyRingError';
+  override name = 'KeyringError';
 }
 
 /**
- * Makes keys from a ring's entries: each maps a key's id to 32 bytes in base64; `active` holds the id of the key that
- * encrypts, and may be left out while there is only one key.
+ * Parses keyring entries. Each maps a key ID to 32 bytes in base64. The `active` entry holds the ID of the key used for
+ * encryption, and is optional if there is only one key.
  *
- * @throws KeyRingError
+ * @throws KeyringError
  */
 export function parseKeys(entries: Readonly<Record<string, string>>): Keys {
   const byId = new Map<string, EncryptionKey>();
@@ -44,13 +43,13 @@ export function parseKeys(entries: Readonly<Record<string, string>>): Keys {
     if (id === ACTIVE) continue;
     if (!KEY_ID.test(id)) {
       throw new KeyRingError(
-        `key id ${JSON.stringify(id)}: letters, digits, ".", "_" and "-", at most 63 of them`,
+        `invalid key id ${JSON.stringify(id)}: use at most 63 letters, digits, ".", "_" and "-"`,
       );
     }
     const secret = Buffer.from(value.trim(), 'base64');
     if (secret.length !== KEY_BYTES || secret.toString('base64') !== value.trim()) {
       throw new KeyRingError(
-        `key "${id}" is not ${KEY_BYTES} bytes in base64; make one with: openssl rand -base64 ${KEY_BYTES}`,
+        `key "${id}" is not ${KEY_BYTES} bytes in base64; generate one with: openssl rand -base64 ${KEY_BYTES}`,
       );
     }
     byId.set(id, { id, secret });
@@ -60,26 +59,26 @@ export function parseKeys(entries: Readonly<Record<string, string>>): Keys {
   if (wanted === undefined) {
     throw new KeyRingError(
       ids.length === 0
-        ? 'there is no key in the ring'
-        : `the entry "${ACTIVE}" has to name one of ${ids.join(', ')}`,
+        ? 'the keyring contains no keys'
+        : `the entry "${ACTIVE}" must name one of ${ids.join(', ')}`,
     );
   }
   const active = byId.get(wanted);
   if (active === undefined) {
-    throw new KeyRingError(`"${ACTIVE}" names the key "${wanted}"; there are ${ids.join(', ') || 'none'}`);
+    throw new KeyRingError(`"${ACTIVE}" refers to unknown key "${wanted}"; available keys: ${ids.join(', ') || 'none'}`);
   }
   return { active, byId };
 }
 
 /**
- * Opens a ring. It is read again when an unknown key is met and when it was read longer ago than `maxAgeMs`; if the
- * ring has become unusable, the last good keys stay in use, and `onFault` is called.
+ * Opens a keyring. It is reloaded when an unknown key is requested or when it is older than `maxAgeMs`. If a reload
+ * fails, the last valid keys stay in use and `onFault` is called.
  *
- * @throws KeyRingError when the first reading gives no usable ring
+ * @throws KeyringError if the initial load does not yield a usable keyring
  */
 export async function openKeyRing(options: {
   source: KeySource;
-  /** How old the keys may be, in milliseconds (default 30 s). */
+  /** Maximum age of the cached keys, in milliseconds (default 30 s). */
   maxAgeMs?: number;
   now?: () => number;
   onFault: (error: unknown) => void;

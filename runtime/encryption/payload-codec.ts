@@ -5,7 +5,7 @@ import type { KeyRing } from './key-ring.js';
 
 const proto = protocol.temporal.api.common.v1.Payload;
 
-/** `encoding` of an encrypted payload, as the samples of Temporal's SDKs name it. */
+/** The `encoding` of an encrypted payload, as in the Temporal SDK samples. */
 export const ENCRYPTED = 'binary/encrypted';
 const KEY_ID = 'encryption-key-id';
 const CIPHER = 'encryption-cipher';
@@ -14,15 +14,15 @@ const ALGORITHM = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-/** A payload that cannot be opened; says which key, never what is in it. */
+/** A payload cannot be decrypted. The message names the key and never includes the content. */
 export class PayloadSealedError extends Error {
   override name = 'PayloadSealedError';
 }
 
 /**
- * Encrypts every payload with AES-256-GCM: nonce, sealed bytes of the whole payload, tag. The key's id stands beside
- * it in the clear and is bound to it. Payloads that are not encrypted pass when read, so that encryption can be
- * switched on while runs go on, and signals typed by hand are understood.
+ * Encrypts every payload with AES-256-GCM. The data is the nonce, the ciphertext of the whole payload, and the tag. The
+ * key ID is stored in plaintext metadata and authenticated as associated data. Unencrypted payloads are decoded
+ * unchanged, so that encryption can be enabled while runs are in progress and manually sent signals still work.
  */
 export function createEncryptionCodec(keys: KeyRing): PayloadCodec {
   return {
@@ -53,7 +53,7 @@ async function open(payload: Payload, keys: KeyRing): Promise<Payload> {
   const key = await keys.find(id);
   if (key === undefined) {
     throw new PayloadSealedError(
-      `a payload was encrypted with the key "${id}", which is not in the ring; put it back, it is needed until the runs that used it are gone`,
+      `a payload was encrypted with the key "${id}", which is not in the keyring; restore the key and keep it until the runs that used it are deleted`,
     );
   }
   const data = Buffer.from(payload.data ?? []);
@@ -68,7 +68,7 @@ async function open(payload: Payload, keys: KeyRing): Promise<Payload> {
     return proto.decode(Buffer.concat(clear));
   } catch (error) {
     throw new PayloadSealedError(
-      `a payload does not open with the key "${id}": damaged, or another key of that id`,
+      `cannot decrypt a payload with the key "${id}": the payload is corrupted, or was encrypted with a different key of the same id`,
       {
         cause: error,
       },

@@ -1,18 +1,18 @@
-/** The command line of a program: its flags as texts, and its help. */
+/** Parses a component's flags as strings and generates its help. */
 import { Command, CommanderError, Option as Flag } from 'commander';
 import { advertised, variablesOf } from './option.js';
 import type { Option, OptionTable, Program } from './option.js';
 
-/** Flags as they were given, by the name of the option; or why there are none. */
+/** The raw flag values by option name, the help text, or a parse error. */
 export type Flags =
   | { kind: 'flags'; given: ReadonlyMap<string, string> }
   | { kind: 'help'; text: string }
   | { kind: 'invalid'; problem: string };
 
-/** Columns of help that is not written to a terminal. */
+/** Width of the help text when the output is not a terminal. */
 const HELP_COLUMNS = 120;
 
-/** Parses a command line. What values mean is left to the options. */
+/** Parses a command line. The options interpret the values. */
 export function parseFlags(
   program: Pick<Program<OptionTable>, 'name' | 'summary' | 'options' | 'prefix'>,
   argv: readonly string[],
@@ -34,7 +34,8 @@ export function parseFlags(
   for (const flag of flags.values()) command.addOption(flag);
   const isKnown = (word: string): boolean => flags.has(word.slice('--'.length, word.indexOf('=')));
   try {
-    // The name of a flag that there is not is compared with those there are, and its value is none of a message.
+    // Strip the value of an unknown flag, so that suggestions match on the name and the value never appears in an
+    // error.
     const words = argv.map((word) => (VALUED.test(word) && !isKnown(word) ? word.replace(/=.*/s, '') : word));
     command.parse(words, { from: 'user' });
   } catch (error) {
@@ -45,7 +46,7 @@ export function parseFlags(
   const given = new Map<string, string>();
   for (const [name, flag] of flags) {
     const value: unknown = command.getOptionValue(flag.attributeName());
-    // A switch that stands alone has no text of its own.
+    // A boolean flag without a value means "true".
     if (value === true) given.set(name, 'true');
     else if (typeof value === 'string') given.set(name, value);
   }
@@ -57,13 +58,13 @@ const VALUED = /^--[^=]+=/;
 function aboutVariables({ options, prefix }: Pick<Program<OptionTable>, 'options' | 'prefix'>): string {
   const [[name, option]] = advertised(options) as [[string, Option<unknown>]];
   const [variable] = variablesOf(name, option, prefix);
-  return `Each option can also be given as a variable: --${name} as ${variable}. A flag wins.`;
+  return `Each option can also be set with an environment variable, such as ${variable} for --${name}. Flags take precedence.`;
 }
 
 function flagOf(name: string, option: Option<unknown>): Flag {
   const { type, means, absentText, group, hidden, leaving } = option;
   const value = type.isSwitch === true ? `[${type.placeholder}]` : `<${type.placeholder}>`;
-  const also = option.variables === undefined ? [] : [`variable: ${option.variables.join(', ')}`];
+  const also = option.variables === undefined ? [] : [`env: ${option.variables.join(', ')}`];
   const notes = [...(absentText === undefined ? [] : [`default: ${absentText}`]), ...also];
   const flag = new Flag(`--${name} ${value}`, notes.length === 0 ? means : `${means} (${notes.join('; ')})`);
   return flag.helpGroup(`${group}:`).hideHelp(hidden === true || leaving !== undefined);

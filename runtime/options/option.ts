@@ -1,48 +1,49 @@
-/** What a setting of a program is: a flag, and a variable for it. */
+/** Defines the settings of a component. Each setting has a flag and an environment variable. */
 
-/** A value, or what is allowed instead of the text that was given. */
+/** A parsed value, or a description of what was expected. */
 export type Reading<T> = { value: T } | { problem: string };
 
-/** A kind of value, as people write it. */
+/** The type of an option's value, with its parser. */
 export interface ValueType<T> {
-  /** What stands for a value in help, such as `duration`. */
+  /** The placeholder in help, such as `duration`. */
   readonly placeholder: string;
-  /** A flag of this type may stand without a value, and says `true` then. */
+  /** A flag of this type can be given without a value, which means `true`. */
   readonly isSwitch?: true;
-  /**
-   * What an empty text means: nothing was given (default); or it is read like any other, and may be refused.
-   */
+  /** How an empty string is handled: as unset (the default), or parsed like any other value, which may reject it. */
   readonly onEmpty?: 'unset' | 'read';
   read(text: string): Reading<T>;
 }
 
-/** What people are told about an option. */
+/** The user-facing documentation of an option. */
 export interface OptionText {
-  /** What it means, in half a sentence. */
+  /** A short phrase that describes the option. */
   readonly means: string;
-  /** Page of the manual that tells more, such as `encryption.md`. */
+  /** The manual page with more details, such as `encryption.md`. */
   readonly see?: string;
-  /** Variables that set it, the first of them first. Default: the program's prefix and its name in capitals. */
+  /**
+   * The environment variables that set it, in order of precedence. Default: the component's prefix plus the uppercase
+   * option name.
+   */
   readonly variables?: readonly string[];
-  /** It is taken, and told to nobody: tests shorten it, or developers of Drover look inside. */
+  /** Accepted but undocumented. For tests that shorten a delay, or for debugging Drover. */
   readonly hidden?: true;
-  /** It is taken for the last time; what to do instead. */
+  /** Marks an option that the next release removes. The text explains what to do instead. */
   readonly leaving?: string;
 }
 
-/** An option of a program. Its name is its key in the table, and its flag is `--<name>`. */
+/** An option of a component. Its name is its key in the table, and its flag is `--<name>`. */
 export interface Option<T> extends OptionText {
   readonly type: ValueType<unknown>;
-  /** Heading under which help and manual list it. */
+  /** The heading under which the help and the manual list it. */
   readonly group: string;
-  /** Its value where it is not given. */
+  /** The default value. */
   readonly absent: T;
-  /** What help says about that. */
+  /** The default as shown in help. */
   readonly absentText: string | undefined;
   readonly read: (text: string) => Reading<T>;
 }
 
-/** The options of a program, by name, such as `plan-wait`. */
+/** A component's options by name, such as `plan-wait`. */
 export type OptionTable = Readonly<Record<string, Option<unknown>>>;
 
 /** The values of a table's options. */
@@ -50,28 +51,28 @@ export type OptionValues<O extends OptionTable> = {
   readonly [Name in keyof O]: O[Name] extends Option<infer T> ? T : never;
 };
 
-/** A program and its options. */
+/** A component and its options. */
 export interface Program<O extends OptionTable> {
   readonly name: string;
-  /** What it does, in a sentence. */
+  /** A one-sentence description. */
   readonly summary: string;
   readonly options: O;
-  /** What its variables begin with (default `DROVER`, which all deployed programs share). */
+  /** The prefix of its environment variables (default `DROVER`, which all deployed components share). */
   readonly prefix?: string;
-  /** What is wrong with values that are right each by itself. */
+  /** Validates combinations of values that are individually valid. Returns the problems. */
   readonly check?: (values: OptionValues<O>) => readonly string[];
   /**
-   * Edits between two texts. With it, a variable that nearly has the name of one that there is, and so would be ignored in
-   * silence, is warned of.
+   * Computes the edit distance between two strings. If set, a misspelled environment variable causes a warning instead
+   * of being silently ignored.
    */
   readonly editDistance?: (a: string, b: string) => number;
 }
 
 /**
- * An option that has a value in any case.
+ * Defines an option that has a default value.
  *
- * @param byDefault as one would write it
- * @throws Error when the type does not take that
+ * @param byDefault the default, written as a user would write it
+ * @throws Error if the default is invalid for the type
  */
 export function setting<T>(type: ValueType<T>, byDefault: string, text: OptionText): Option<T> {
   const reading = type.read(byDefault);
@@ -87,9 +88,9 @@ export function setting<T>(type: ValueType<T>, byDefault: string, text: OptionTe
 }
 
 /**
- * An option that may have no value.
+ * Defines an option that can be unset.
  *
- * @param text.otherwise what holds then, where that needs words
+ * @param text.otherwise describes the behavior when it is unset, if that needs explaining
  */
 export function optional<T>(
   type: ValueType<T>,
@@ -105,22 +106,22 @@ export function optional<T>(
   };
 }
 
-/** What variables begin with. */
+/** The default prefix of environment variables. */
 export const DEFAULT_PREFIX = 'DROVER';
 
-/** Options that help and manual list under one heading. */
+/** Groups options under one heading in the help and the manual. */
 export const group = <O extends OptionTable>(heading: string, options: O): O =>
   Object.fromEntries(
     Object.entries(options).map(([name, option]) => [name, { ...option, group: heading }]),
   ) as O;
 
-/** The variables that set an option, the first of them first. */
+/** Returns the environment variables that set an option, in order of precedence. */
 export const variablesOf = (
   name: string,
   { variables }: OptionText,
   prefix: string = DEFAULT_PREFIX,
 ): readonly string[] => variables ?? [`${prefix}_${name.toUpperCase().replaceAll('-', '_')}`];
 
-/** Options that people are told of. */
+/** Returns the options that are neither hidden nor deprecated. */
 export const advertised = (options: OptionTable): [string, Option<unknown>][] =>
   Object.entries(options).filter(([, { hidden, leaving }]) => hidden === undefined && leaving === undefined);

@@ -2,12 +2,12 @@ import { parseFlags } from './flags.js';
 import { DEFAULT_PREFIX, variablesOf } from './option.js';
 import type { Option, OptionTable, OptionValues, Program } from './option.js';
 
-/** What was asked of a program when it was started. */
+/** The result of reading a component's flags and environment variables. */
 export type Read<V> =
   | {
       kind: 'values';
       values: V;
-      /** What whoever starts it should change. */
+      /** Configuration issues that the user should fix. */
       warnings: string[];
     }
   | { kind: 'help'; text: string }
@@ -15,19 +15,22 @@ export type Read<V> =
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Longest value that a message repeats. */
+/** Maximum length of a value quoted in a message. */
 const MAX_SHOWN_CHARACTERS = 100;
-/** A variable this many edits away from one that there is was probably meant to be it. */
+/** A variable within this edit distance of a known one is probably a typo. */
 const MAX_EDITS = 2;
-/** Variables that Kubernetes sets in every pod beside a Service that is called `drover-…`, and the value of one of them. */
+/**
+ * Match the names and the address value of the service link variables that Kubernetes injects into pods for a Service
+ * named `drover-…`.
+ */
 const SERVICE_LINK = /_SERVICE_(HOST|PORT(_.*)?)$|_PORT(_\d+_[A-Z]+(_(PROTO|PORT|ADDR))?)?$/;
 const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\/\S+:\d+$/;
 
 /**
- * Reads the options of a program: flags, then variables, then defaults. An empty variable is one that is not set, but for
- * lists, which it empties, and paths, where it is a mistake.
+ * Reads a component's options from flags, then environment variables, then defaults. An empty variable counts as unset,
+ * with two exceptions: it clears a list, and it is an error for a path.
  *
- * @param argv without the program itself
+ * @param argv the arguments, without the executable and script
  */
 export function readOptions<O extends OptionTable>(
   program: Program<O>,
@@ -54,9 +57,9 @@ export function readOptions<O extends OptionTable>(
     if ('problem' in reading) problems.push(`${written(source)}: ${reading.problem}`);
     else values[name] = reading.value;
     if (option.leaving !== undefined)
-      warnings.push(`${source.by} goes with the next release: ${option.leaving}; leave it out`);
+      warnings.push(`${source.by} is deprecated and will be removed in the next release: ${option.leaving}; remove it`);
   }
-  // The table says what each value is.
+  // The option table determines the type of each value.
   const typed = values as OptionValues<O>;
   if (problems.length === 0) problems.push(...(program.check?.(typed) ?? []));
   if (problems.length > 0) return { kind: 'invalid', problems };
@@ -68,13 +71,13 @@ interface Source {
   text: string;
   /** The flag or variable. */
   by: string;
-  /** The other way to give it. */
+  /** The alternative way to set it. */
   or: string;
 }
 
 function sourceOf(option: {
   flag: string;
-  /** What the flag was given as. */
+  /** The flag's value, if given. */
   text: string | undefined;
   variables: readonly string[];
   takesEmpty: boolean;
@@ -86,7 +89,7 @@ function sourceOf(option: {
   if (isSet(text)) return { text, by: flag, or: variables[0] ?? '' };
   for (const variable of variables) {
     const value = env[variable];
-    // DROVER_WEBHOOK_PORT beside Service drover-webhook: nobody has set it.
+    // Ignore service links, such as the DROVER_WEBHOOK_PORT that Kubernetes injects for Service drover-webhook.
     if (SERVICE_LINK.test(variable) && SERVICE_ADDRESS.test(value ?? '')) continue;
     if (isSet(value)) return { text: value, by: variable, or: flag };
   }
@@ -98,7 +101,7 @@ function written({ text, by, or }: Source): string {
   return `${by}=${JSON.stringify(shown)} (or ${or})`;
 }
 
-/** Variables that no option has, and whose names are all but those of one. */
+/** Warns about unknown environment variables whose names are close to a known one. */
 function misspelt(
   program: Pick<Program<OptionTable>, 'options' | 'prefix' | 'editDistance'>,
   env: Environment,
@@ -110,6 +113,6 @@ function misspelt(
     .filter((name) => name.startsWith(`${prefix}_`) && !known.includes(name) && !SERVICE_LINK.test(name))
     .flatMap((name) => {
       const near = known.find((other) => editDistance(name, other) <= MAX_EDITS);
-      return near === undefined ? [] : [`${name} has no effect: there is no such setting; is ${near} meant?`];
+      return near === undefined ? [] : [`${name} has no effect: there is no such setting; did you mean ${near}?`];
     });
 }

@@ -1,10 +1,10 @@
-/** Options that bridge and worker share, so that one environment does for both. */
+/** Options shared by the bridge and the worker, so that one set of environment variables configures both. */
 import { readUnsealedUntil } from '../unsealed-until.js';
 import { group, optional, setting } from './option.js';
 import type { Option, ValueType } from './option.js';
 import { host, listOf, onOff, oneOf, path, port, text } from './types.js';
 
-/** Until when runs without seals may go on. */
+/** The deadline until which unsealed runs may continue. */
 const unsealedUntil: ValueType<Date> = {
   placeholder: 'time',
   read(value) {
@@ -13,37 +13,37 @@ const unsealedUntil: ValueType<Date> = {
   },
 };
 
-/** Which cluster, which installation, whose rights. */
+/** Options that select the cluster, the installation and the identity to act as. */
 export const INSTALLATION = group('Installation', {
-  kubeconfig: optional(path, { means: 'kubeconfig file', otherwise: "the pod's own account" }),
+  kubeconfig: optional(path, { means: 'path to a kubeconfig file', otherwise: "the pod's service account" }),
   namespace: optional(
     { ...text, placeholder: 'name' },
     {
-      means: 'namespace of the installation, where its Secrets are',
-      otherwise: 'that of the pod, else drover-system',
+      means: 'namespace of the installation, which holds its Secrets',
+      otherwise: 'the pod\'s namespace, or drover-system',
     },
   ),
   'controller-identity': setting(onOff, 'false', {
     means:
-      "let plans without a service account act with the controller's own rights; bridge and worker must agree",
+      'allow plans without a service account to use the controller\'s own permissions; must match on the bridge and the worker',
     see: 'authority.md',
   }),
 });
 
-/** Where states of Terraform runs are kept. */
+/** Options for reaching the Terraform state server. */
 export const IAC_SERVER = group('Terraform runs', {
   'iac-server-url': optional(
     { ...text, placeholder: 'url' },
     {
-      means: 'address of drover-server, such as https://drover-server:8444; http only on loopback',
-      otherwise: 'Terraform runs wait, and say so',
+      means: 'URL of drover-server, such as https://drover-server:8444; http is allowed only on loopback',
+      otherwise: 'Terraform runs wait and report the missing setting',
       see: 'server.md',
     },
   ),
-  'iac-server-token': optional(path, { means: 'file of the token for it; read anew at each request' }),
+  'iac-server-token': optional(path, { means: 'file with the bearer token for drover-server; read again for each request' }),
   'iac-server-ca': optional(path, {
-    means: 'file of the certificates that it is trusted by',
-    otherwise: "the system's",
+    means: 'file with the CA certificates used to verify drover-server',
+    otherwise: 'the system trust store',
   }),
 });
 
@@ -58,87 +58,86 @@ const account: ValueType<{ namespace: string; name: string }> = {
   },
 };
 
-/** The kinds of Ramen's hub. */
+/** Options for the Ramen hub. */
 export const RAMEN = group('Placements', {
   'ramen-namespace': setting({ ...text, placeholder: 'name' }, 'ramen-system', {
-    means: "namespace of the settings and of the Lease of Ramen's hub operator",
+    means: 'namespace of the Ramen hub operator\'s configuration and Lease',
   }),
 });
 
-/** Whom the worker acts as on that hub, and whom it believes there. */
+/** The identity that the worker uses on the hub, and the namespaces that it trusts there. */
 export const PLACEMENT_ACCOUNT = group('Placements', {
   'placement-service-account': optional(account, {
-    means: 'service account that writes on the hub for placements',
+    means: 'service account used for placement writes on the hub',
     otherwise: 'placements fail with Forbidden, unless --controller-identity is set',
   }),
   'gitops-namespaces': setting(listOf({ ...text, placeholder: 'name' }), 'openshift-gitops,argocd', {
-    means: 'namespaces of the hub from which an ApplicationSet may have another namespace protected',
+    means: 'hub namespaces whose ApplicationSets may request protection of another namespace',
   }),
 });
 
-/** Whom the worker acts as for migrations. */
+/** The identity that the worker uses for migrations. */
 export const MIGRATION_ACCOUNT = group('Migrations', {
   'migration-service-account': optional(account, {
-    means: 'service account that reads hubs and issues credentials for migrations',
+    means: 'service account used to read hubs and issue credentials for migrations',
     otherwise: 'migrations fail, unless --controller-identity is set',
     see: 'migration.md',
   }),
 });
 
-/** Keys of what passes through Temporal. */
+/** Keys that encrypt and seal Temporal payloads. */
 export const KEYS = group('Encryption and seals', {
   'encryption-keys': optional(path, {
-    means: 'folder of the keys that payloads in Temporal are encrypted with',
-    otherwise: 'payloads are in the clear',
+    means: 'directory of the keys used to encrypt Temporal payloads',
+    otherwise: 'payloads are not encrypted',
     see: 'encryption.md',
   }),
   'seal-ring': optional(path, {
-    means: 'file of the keys of seals',
-    otherwise: 'Secret drover-seal in the namespace of the installation',
+    means: 'file with the seal keyring',
+    otherwise: 'Secret drover-seal in the installation\'s namespace',
     see: 'operating.md#keys-of-seals',
   }),
   'accept-unsealed-until': optional(unsealedUntil, {
-    means: 'moment, at most 24h ahead, until which runs that a release without seals has begun go on',
+    means: 'time, at most 24h ahead, until which runs started by a release without seals may continue',
     see: 'operating.md#keys-of-seals',
   }),
 });
 
-/** Options about probes, metrics, profiles and the log. */
 type ProbeOptions = Record<'health-host' | 'log-level', Option<string>> &
   Record<'health-port' | 'metrics-port' | 'profile-port', Option<number | undefined>> &
   Record<'metrics-exemplars', Option<boolean>>;
 
 /**
- * Probes, metrics, profiles and the log.
+ * Defines the options for probes, metrics, profiling and logging.
  *
- * @param healthPort what holds where no port is given
+ * @param healthPort describes the default of `--health-port` in help
  */
 export const probes = (healthPort: string): ProbeOptions =>
-  group('Probes, metrics, profiles and log', {
+  group('Probes, metrics, profiling and logging', {
     'health-host': setting(host, '127.0.0.1', {
-      means: 'address that probes and metrics are served on; 0.0.0.0 in a pod',
+      means: 'bind address for probes and metrics; use 0.0.0.0 in a pod',
     }),
     'health-port': optional(port, {
-      means: 'port of /healthz, /readyz and /metrics',
+      means: 'port for /healthz, /readyz and /metrics',
       otherwise: healthPort,
     }),
-    'metrics-port': optional(port, { means: 'a further port of the same; may be the same one' }),
+    'metrics-port': optional(port, { means: 'additional port for the same endpoints; may equal --health-port' }),
     'metrics-exemplars': setting(onOff, 'false', {
       means:
-        'histograms name a trace beside each bucket, and metrics are served in the format of OpenMetrics; needs traces',
+        'attach trace exemplars to histogram buckets and serve metrics in OpenMetrics format; requires tracing',
       see: 'observability.md#exemplars',
     }),
     'profile-port': optional(port, {
-      means: 'port, on the loopback interface alone, at which those who may take profiles of the program',
+      means: 'loopback-only port on which authorized users can profile the process',
       otherwise: 'none',
       see: 'observability.md#profiles',
     }),
     'log-level': setting(oneOf('trace', 'debug', 'info', 'warn', 'error', 'fatal'), 'info', {
-      means: 'least severe lines that are logged, in JSON, on standard output',
+      means: 'minimum log level; logs are written to standard output as JSON',
     }),
   });
 
-/** Ports that every program may listen on, by flag. Probes and metrics may share one. */
+/** The ports that every component can listen on, by flag. Probes and metrics may share one. */
 export const portsOf = (
   values: Readonly<Record<'health-port' | 'metrics-port' | 'profile-port', number | undefined>>,
 ): Record<string, number | undefined> => ({
@@ -147,13 +146,13 @@ export const portsOf = (
   '--profile-port': values['profile-port'],
 });
 
-/** What is wrong with ports, by flag: two servers cannot listen on one. */
+/** Reports flags that are set to the same port. */
 export function portClashes(ports: Readonly<Record<string, number | undefined>>): string[] {
   const taken = new Map<number, string>();
   return Object.entries(ports).flatMap(([flag, port]) => {
     if (port === undefined || port === 0) return [];
     const other = taken.get(port);
     taken.set(port, flag);
-    return other === undefined ? [] : [`${other} and ${flag} are both ${port}: give each a port of its own`];
+    return other === undefined ? [] : [`${other} and ${flag} are both ${port}: use a different port for each`];
   });
 }

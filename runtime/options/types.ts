@@ -1,11 +1,11 @@
-/** Kinds of values that options have. */
+/** Value types for options. */
 import type { ValueType } from './option.js';
 
 /**
- * A kind of value.
+ * Defines a value type.
  *
- * @param form what is expected, such as `a duration such as 30s`
- * @param read gives undefined for a text that is none
+ * @param form describes the expected format, for example `a duration such as 30s`
+ * @param read returns undefined for invalid input
  */
 export const valueType = <T>(
   placeholder: string,
@@ -19,24 +19,24 @@ export const valueType = <T>(
   },
 });
 
-/** Any text. */
+/** Any string. */
 export const text: ValueType<string> = { placeholder: 'text', read: (value) => ({ value }) };
 
-/** A text of a given form. */
+/** A string that matches a pattern. */
 export const matching = (placeholder: string, form: string, pattern: RegExp): ValueType<string> =>
   valueType(placeholder, form, (value) => (pattern.test(value) ? value : undefined));
 
-/** A file or folder. An empty one is a mistake: what it names, such as keys, would be left out in silence. */
+/** A file or directory. An empty path is an error, because it would silently disable a feature such as encryption. */
 export const path: ValueType<string> = {
-  ...valueType('path', 'a path; leave it out for none', (value) => (value === '' ? undefined : value)),
+  ...valueType('path', 'a path; omit the option if there is none', (value) => (value === '' ? undefined : value)),
   onEmpty: 'read',
 };
 
-/** A whole number. */
+/** An integer within a range. */
 export const count = ({ min = 1, max }: { min?: number; max?: number } = {}): ValueType<number> =>
   valueType(
     'number',
-    max === undefined ? `a whole number from ${min}` : `a whole number from ${min} to ${max}`,
+    max === undefined ? `an integer of at least ${min}` : `an integer from ${min} to ${max}`,
     (value) => {
       const number = Number(value.trim() === '' ? NaN : value);
       const isIn = Number.isInteger(number) && number >= min && (max === undefined || number <= max);
@@ -44,7 +44,7 @@ export const count = ({ min = 1, max }: { min?: number; max?: number } = {}): Va
     },
   );
 
-/** A port to listen on; 0 is any free one. */
+/** A port to listen on. 0 selects any free port. */
 export const port: ValueType<number> = { ...count({ min: 0, max: 65_535 }), placeholder: 'port' };
 
 /** An address to listen on. */
@@ -52,17 +52,17 @@ export const host: ValueType<string> = { ...text, placeholder: 'address' };
 
 const SWITCH: Readonly<Record<string, boolean>> = { true: true, '1': true, false: false, '0': false };
 
-/** On or off. */
+/** A boolean. */
 export const onOff: ValueType<boolean> = {
   ...valueType('true|false', 'true or false', (value) => SWITCH[value]),
   isSwitch: true,
 };
 
-/** One of several words. */
+/** One of a fixed set of strings. */
 export const oneOf = <const W extends string>(...words: readonly W[]): ValueType<W> =>
   valueType(words.join('|'), `one of ${words.join(', ')}`, (value) => words.find((word) => word === value));
 
-/** Several values, separated by commas. An empty text is a list too: that of none. */
+/** A comma-separated list. An empty string is an empty list. */
 export const listOf = <T>(item: ValueType<T>): ValueType<T[]> => ({
   placeholder: `${item.placeholder},…`,
   onEmpty: 'read',

@@ -1,17 +1,16 @@
-/** The threads of this process as Node's inspector reaches them from inside: no port of a debugger is opened. */
+/** Accesses this process's threads through the in-process Node.js inspector, without opening a debugger port. */
 import { Session } from 'node:inspector';
 
-/** A thread that can be asked in the words of the inspector's protocol. */
+/** A thread that accepts inspector protocol commands. */
 export interface InspectedThread {
   /** `main`, or `thread-<number>`. */
   name: string;
   post<T = unknown>(method: string, params?: object): Promise<T>;
 }
 
-/** Longest time that threads are given to say that they are there, in milliseconds. */
+/** How long to wait for worker threads to attach, in milliseconds. */
 const ATTACH_MS = 500;
 
-/** An answer of another thread. */
 interface Answer {
   id?: number;
   result?: unknown;
@@ -19,9 +18,9 @@ interface Answer {
 }
 
 /**
- * Works with the threads of this process. The worker runs workflow code in threads of its own.
+ * Runs `work` with this process's threads. The worker runs workflow code in separate threads.
  *
- * @param work is given the threads; what it began in them has to have ended when it returns
+ * @param work must finish everything that it started in the threads before it returns
  */
 export async function withThreads<T>(work: (threads: InspectedThread[]) => Promise<T>): Promise<T> {
   const session = new Session();

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import type { AuthorizeProfile, ProfileServer } from './profile-server.js';
 
-/** Serves profiles where a port is configured; the code for it is loaded only there. */
+/** Starts the profile server if a port is configured, and loads its code only in that case. */
 export async function openProfiles(options: {
   port: number | undefined;
   name: string;

@@ -1,4 +1,4 @@
-/** Profiles on demand, for those who may: a port of its own, on the loopback interface alone. */
+/** Serves on-demand profiles to authorized users on a dedicated loopback port. */
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,12 +11,11 @@ import { requestUrl } from '../request-url.js';
 
 /** Whether a caller may read a path. */
 export type AuthorizeProfile = (request: {
-  /** Token of `Authorization: Bearer`. */
+  /** The token from `Authorization: Bearer`. */
   token: string | undefined;
   path: string;
 }) => Promise<{ kind: 'allowed'; user: string } | { kind: 'refused'; status: 401 | 403; message: string }>;
 
-/** A server for profiles. */
 export interface ProfileServer {
   port: number;
   close(): Promise<void>;
@@ -27,8 +26,8 @@ const MAX_SECONDS = 300;
 const DEFAULT_SECONDS = 30;
 
 /**
- * Paths of ours rather than `/debug/pprof/…`: rights on those were given for what Kubernetes serves there, which holds no
- * memory.
+ * These paths deliberately differ from `/debug/pprof/…`. Permissions on those paths were granted for Kubernetes' own
+ * profiles, which do not expose memory contents.
  */
 const PATHS = {
   '/drover/profiles': 'list',
@@ -38,14 +37,14 @@ const PATHS = {
 } as const;
 type What = (typeof PATHS)[keyof typeof PATHS];
 
-const HELP = `GET /drover/profiles/cpu?seconds=${DEFAULT_SECONDS}&thread=main    .cpuprofile: where time goes
-GET /drover/profiles/heap?seconds=${DEFAULT_SECONDS}&thread=main   .heapprofile: where memory in use was taken
-GET /drover/profiles/heapsnapshot               .heapsnapshot: all memory of the main thread, secrets included`;
+const HELP = `GET /drover/profiles/cpu?seconds=${DEFAULT_SECONDS}&thread=main    .cpuprofile: CPU time
+GET /drover/profiles/heap?seconds=${DEFAULT_SECONDS}&thread=main   .heapprofile: allocation sites of live memory
+GET /drover/profiles/heapsnapshot               .heapsnapshot: all memory of the main thread, including secrets`;
 
 /**
- * Serves profiles of this process. One is taken at a time.
+ * Serves profiles of this process, one at a time.
  *
- * @param options.name of the program, which files are named after
+ * @param options.name the component's name, used in file names
  */
 export async function serveProfiles(options: {
   port: number;
@@ -57,14 +56,14 @@ export async function serveProfiles(options: {
   const state: State = { isBusy: false };
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 }, (request, response) => {
     answer(request, response, { ...options, state }).catch((error: unknown) => {
-      log.warn({ err: error }, 'a profile could not be taken');
+      log.warn({ err: error }, 'failed to take a profile');
       if (response.headersSent) response.destroy();
       else send(response, 500, errorMessage(error));
     });
   });
   await listen(server, { host: HOST, port: options.port, setting: '--profile-port' });
   const { port } = server.address() as AddressInfo;
-  log.info({ port }, 'profiles can be taken on the loopback interface');
+  log.info({ port }, 'serving profiles on the loopback interface');
   return { port, close: () => closeServer(server) };
 }
 
@@ -83,14 +82,14 @@ async function answer(request: IncomingMessage, response: ServerResponse, contex
   const { pathname: path, searchParams } = requestUrl(request);
   const what = Object.hasOwn(PATHS, path) ? PATHS[path as keyof typeof PATHS] : undefined;
   if (what === undefined) return send(response, 404, HELP);
-  if (request.method !== 'GET') return send(response, 405, 'expects GET');
+  if (request.method !== 'GET') return send(response, 405, 'method not allowed; use GET');
   const review = await judge(request, path, context.authorize);
   if (review.kind === 'refused') {
     if (review.status === 401) response.setHeader('www-authenticate', 'Bearer');
     return send(response, review.status, review.message);
   }
   if (context.state.isBusy)
-    return send(response, 409, 'another profile is being taken; try again when it is there');
+    return send(response, 409, 'another profile is being taken; try again when it has finished');
   context.state.isBusy = true;
   try {
     await take(what, searchParams, { response, user: review.user, ...context });
@@ -109,7 +108,7 @@ async function judge(
     return await authorize({ token, path });
   } catch (error) {
     const why = errorMessage(error);
-    return { kind: 'refused', status: 503, message: `the cluster cannot say whether you may: ${why}` };
+    return { kind: 'refused', status: 503, message: `cannot authorize the request with the API server: ${why}` };
   }
 }
 
@@ -134,14 +133,14 @@ async function take(
     return send(
       response,
       400,
-      `seconds=${JSON.stringify(query.get('seconds'))}: expected a whole number from 1 to ${MAX_SECONDS}`,
+      `seconds=${JSON.stringify(query.get('seconds'))}: expected an integer from 1 to ${MAX_SECONDS}`,
     );
   const gone = new AbortController();
   response.once('close', () => {
     gone.abort();
   });
   const profile = await takeProfile({ what, seconds, thread }, gone.signal).catch((error: unknown) => {
-    // Nobody waits for it any more.
+    // The client has disconnected.
     if (gone.signal.aborted) return 'gone' as const;
     throw error;
   });

@@ -1,22 +1,22 @@
-/** Profiles of this process, in the formats of V8: the developer tools of Chrome, VS Code and speedscope read them. */
+/** Takes profiles of this process in V8's formats, which Chrome DevTools, VS Code and speedscope can read. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getHeapSnapshot } from 'node:v8';
 import type { Readable } from 'node:stream';
 import { withThreads } from './inspected.js';
 import type { InspectedThread } from './inspected.js';
 
-/** What is taken over a time, of one thread. */
+/** A request to profile one thread for a period. */
 export interface ProfileRequest {
-  /** `cpu`: where time goes; `heap`: where memory that is still in use was taken, by a sample. */
+  /** `cpu` samples CPU time. `heap` samples the allocation sites of memory that is still in use. */
   what: 'cpu' | 'heap';
   seconds: number;
-  /** `main`, or another one that {@link threadNames} lists. */
+  /** `main`, or another name returned by {@link threadNames}. */
   thread: string;
 }
 
-/** Samples of the CPU are this many microseconds apart: at most a few per cent are lost to them. */
+/** CPU sampling interval in microseconds. The overhead is a few percent at most. */
 const CPU_INTERVAL_US = 1000;
-/** One sample in so many bytes, as V8 does by itself. */
+/** Heap sampling interval, equal to V8's default. */
 const HEAP_INTERVAL_BYTES = 32_768;
 
 /** The threads that can be profiled. */
@@ -26,9 +26,9 @@ export const threadNames = (): Promise<string[]> =>
 /**
  * Takes a profile.
  *
- * @param signal ends it early; what there is by then is thrown away
- * @returns undefined where there is no such thread
- * @throws an AbortError when the signal has ended it
+ * @param signal aborts profiling and discards the partial result
+ * @returns undefined if the thread does not exist
+ * @throws an AbortError if the signal aborts
  */
 export function takeProfile(
   { what, seconds, thread }: ProfileRequest,
@@ -64,5 +64,5 @@ async function heapProfile(thread: InspectedThread, seconds: number, signal: Abo
   }
 }
 
-/** All that the main thread has in memory, secrets included. The process stands still until it is taken. */
+/** Captures all memory of the main thread, including secrets. Blocks the process until it completes. */
 export const takeHeapSnapshot = (): Readable => getHeapSnapshot();
