@@ -32,7 +32,7 @@ function vrg(
 }
 const REGIONAL = { isAsync: true };
 
-describe('Protected', () => {
+describe('the Protected condition', () => {
   it('is true for a primary that passes every check [P10.5]', () => {
     expect(protectedOf(vrg(), REGIONAL)).toMatchObject({ ok: true, reason: 'Protected' });
   });
