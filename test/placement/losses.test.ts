@@ -11,7 +11,7 @@ const A = '1 east 100';
 const B = '2 east 200';
 const C = '3 west 300';
 
-describe('lossesOf', () => {
+describe('finding lost lines', () => {
   it('finds no loss if the application has every written line', () => {
     expect(
       lossesOf([
