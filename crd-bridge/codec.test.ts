@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { KubeClient } from '../kube/client.js';
 import { authorizeBy } from './codec.js';
 
-/** An API server that knows one token, and lets everybody decode. */
+/** A fake API server that authenticates every token as `user` and allows every access review. */
 function server(user: object | undefined) {
   const reviews: { kind: string; spec: Record<string, unknown> }[] = [];
   const create = (object: { kind: string; spec: Record<string, unknown> }) => {
@@ -19,13 +19,13 @@ it.each([
   {},
   { username: '', groups: ['system:masters'] },
   { username: ' \t', groups: ['system:masters'] },
-])('nobody called %j may decode', async (user) => {
+])('rejects a token that authenticates as %j, which has no username', async (user) => {
   const { authorize, reviews } = server(user);
   expect(await authorize({ token: 'x', namespace: undefined })).toMatchObject({ status: 401 });
   expect(reviews).toHaveLength(1);
 });
 
-it('whoever may decode is asked about by name and groups, blank ones left out', async () => {
+it('sends the username and the non-blank groups in the access review', async () => {
   const { authorize, reviews } = server({ username: 'ann', groups: ['sre', ' '] });
   expect(await authorize({ token: 'x', namespace: undefined })).toBeUndefined();
   expect(reviews[1]?.spec).toMatchObject({ user: 'ann', groups: ['sre'] });

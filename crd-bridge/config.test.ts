@@ -13,7 +13,7 @@ const problem = (argv: string[], env: Env = {}): string => {
   return result.kind === 'invalid' ? result.problems.join('\n') : result.kind;
 };
 
-describe('the options of the bridge', () => {
+describe('bridge options', () => {
   it('have defaults that fail closed [S5.55]', () => {
     expect(read([])).toMatchObject({
       'controller-identity': false,
@@ -29,7 +29,7 @@ describe('the options of the bridge', () => {
     });
   });
 
-  it('that are times are refused where a timer would fire at once, and again and again', () => {
+  it('reject durations that would make a timer fire immediately and repeatedly', () => {
     for (const name of ['silence', 'orphan-interval', 'resync', 'snapshot-unused', 'settle']) {
       expect(problem([`--${name}=0s`])).toContain('at least 1ms');
       expect(problem([`--${name}=8760h`])).toContain('at most 576h');
@@ -41,7 +41,7 @@ describe('the options of the bridge', () => {
     });
   });
 
-  it('of retention are off unless they are set, and an empty variable sets nothing', () => {
+  it('disable retention by default, and ignore empty retention variables', () => {
     const env = { DROVER_HISTORY_LIMIT: '', DROVER_TTL_AFTER_FINISHED: '' };
     for (const values of [read([]), read([], env)]) {
       expect(values['history-limit']).toBeUndefined();
@@ -55,7 +55,7 @@ describe('the options of the bridge', () => {
     expect(problem(['--ttl-after-finished=soon'])).toContain('a duration');
   });
 
-  it('of admission are off without a port, and take certificate files only as a pair', () => {
+  it('disable admission without a port, and accept certificate files only as a pair', () => {
     expect(read([])).toMatchObject({ 'webhook-register': true, 'webhook-certificate-life': 90 * 86_400_000 });
     expect(read([])['webhook-port']).toBeUndefined();
     const env = { DROVER_WEBHOOK_PORT: '9443', DROVER_WEBHOOK_REGISTER: 'false' };
@@ -65,7 +65,7 @@ describe('the options of the bridge', () => {
     expect(problem(['--webhook-service=a/b'])).toContain('NAME:PORT');
   });
 
-  it('of ports are different from each other, but for probes and metrics', () => {
+  it('require distinct ports, except that probes and metrics may share one', () => {
     expect(problem(['--webhook-port=9443', '--profile-port=9443'])).toBe(
       '--profile-port and --webhook-port are both 9443: give each a port of its own',
     );
@@ -73,7 +73,7 @@ describe('the options of the bridge', () => {
     expect(problem(['--health-port=0', '--profile-port=0'])).toBe('values');
   });
 
-  it('of the codec endpoint ask for keys', () => {
+  it('require encryption keys for the codec endpoint', () => {
     expect(problem(['--codec-port=8088'])).toContain('--encryption-keys');
     expect(problem(['--codec-port=8088'], { DROVER_ENCRYPTION_KEYS: '' })).toContain(
       'DROVER_ENCRYPTION_KEYS=""',
@@ -85,13 +85,13 @@ describe('the options of the bridge', () => {
     });
   });
 
-  it('look for the controller before unless they are told not to', () => {
+  it('check for the previous controller unless the check is disabled', () => {
     expect(read([])['previous-controller']).toEqual(['drplan-controller']);
     expect(read([], { DROVER_PREVIOUS_CONTROLLER: '' })['previous-controller']).toEqual([]);
     expect(read(['--previous-controller='])['previous-controller']).toEqual([]);
   });
 
-  it('that go are still taken, with a warning', () => {
+  it('accept deprecated options with a warning', () => {
     const result = readOptions(BRIDGE, ['--mirror-debounce=1s'], { DROVER_CACHE_CHECK: '1m' });
     expect(result).toMatchObject({
       kind: 'values',

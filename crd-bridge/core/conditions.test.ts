@@ -10,7 +10,7 @@ const ready = (status: 'True' | 'False', reason = 'A', message = 'm') => ({
   message,
 });
 
-it('moves the time with the status only [S1.10]', () => {
+it('updates lastTransitionTime only when the status changes [S1.10]', () => {
   let conditions = setCondition(undefined, ready('True'), first);
   conditions = setCondition(conditions, ready('True', 'B', 'n'), later);
   expect(findCondition(conditions, 'Ready')).toMatchObject({
@@ -22,7 +22,7 @@ it('moves the time with the status only [S1.10]', () => {
   expect(findCondition(conditions, 'Ready')).toMatchObject({ status: 'False', lastTransitionTime: later });
 });
 
-it('leaves other conditions and their order alone', () => {
+it('preserves other conditions and their order', () => {
   const others = setCondition(
     setCondition(undefined, { ...ready('True'), type: 'X' }, first),
     ready('True'),
@@ -33,7 +33,7 @@ it('leaves other conditions and their order alone', () => {
   expect(next[1]).toBe(others[1]);
 });
 
-it('cuts a message that the schema would refuse', () => {
+it('truncates a message that the schema would reject', () => {
   const [condition] = setCondition(undefined, ready('False', 'A', 'x'.repeat(50_000)), first);
   expect(condition?.message.length).toBeLessThanOrEqual(32_768);
 });

@@ -14,7 +14,7 @@ interface Thing extends Cacheable {
   status?: { epoch?: RecordedEpoch; over?: boolean; observed?: number };
 }
 
-/** One object on an API server, a cache that may be behind it, and a Temporal that answers as the test wants. */
+/** One object on a fake API server, a cache that may be stale, and a scripted Temporal. */
 function setup() {
   const world = {
     now: 1_000_000,
@@ -27,7 +27,7 @@ function setup() {
     where: { namespaceId: 'here' },
     decision: { kind: 'start' } as EpochDecision,
     inputs: [] as EntityInput[],
-    /** What workflows were started with. */
+    /** The input of each started workflow, by workflow id. */
     given: {} as Record<string, unknown>,
   };
   const kind: EntityKind<Thing> = {
@@ -124,11 +124,11 @@ function setup() {
     const after = await controller.reconcile(object);
     return { after, calls: world.calls };
   };
-  /** So long that the workflow is described again. */
+  /** Advances the clock past the silence interval, so that the workflow is described again. */
   const silence = (): void => {
     world.now += 31_000;
   };
-  /** Ends the workflow of an epoch after it has run for a time. */
+  /** Ends an epoch's workflow after it has run for `lastedMs`. */
   const end = (epoch: number, state: 'Closed' | 'Completed', lastedMs: number): void => {
     const id = idOf(epoch);
     const known = world.found[id];
@@ -142,7 +142,7 @@ function setup() {
 const idOf = (epoch: number): string => `thing/c/ns/o/12345678/${epoch}`;
 
 describe('an object', () => {
-  it('is held first, then given to the first epoch, which is recorded', async () => {
+  it('gets a finalizer, then its first epoch is started and recorded', async () => {
     const { reconcile, world } = setup();
     expect((await reconcile()).calls).toEqual([`finalizers ${FINALIZER}`, `start ${idOf(1)}`, 'status']);
     expect(world.live.status?.epoch).toEqual({
@@ -157,13 +157,13 @@ describe('an object', () => {
     });
   });
 
-  it('that may not be looked after yet is neither held nor started', async () => {
+  it('gets neither a finalizer nor a workflow while its start must wait', async () => {
     const { reconcile, world } = setup();
     world.decision = { kind: 'wait', ms: 500 };
     expect(await reconcile()).toEqual({ after: 500, calls: [] });
   });
 
-  it('that changes is told its workflow once, and again when that has not observed it in time', async () => {
+  it('signals a spec change to its workflow once, and again if it is not observed in time', async () => {
     const { reconcile, world, silence } = setup();
     await reconcile();
     expect((await reconcile()).calls).toEqual([]);
@@ -178,7 +178,7 @@ describe('an object', () => {
     expect((await reconcile()).calls).toEqual([]);
   });
 
-  it('whose Temporal is another one is left alone', async () => {
+  it('is left alone if it belongs to a different Temporal', async () => {
     const { reconcile, world } = setup();
     await reconcile();
     const { epoch } = world.live.status ?? {};
@@ -190,8 +190,8 @@ describe('an object', () => {
   });
 });
 
-describe('a further epoch', () => {
-  it('takes over when the workflow was ended from outside or is lost', async () => {
+describe('a new epoch', () => {
+  it('takes over when the workflow was closed externally or is lost', async () => {
     const { reconcile, world, end } = setup();
     await reconcile();
     end(1, 'Closed', 100_000);
@@ -201,7 +201,7 @@ describe('a further epoch', () => {
     expect((await reconcile()).calls).toEqual(['describe', `start ${idOf(3)}`, 'status']);
   });
 
-  it('takes over when a stranger runs under the id', async () => {
+  it('takes over when a foreign workflow runs under the id', async () => {
     const { reconcile, world, silence } = setup();
     await reconcile();
     silence();
@@ -209,7 +209,7 @@ describe('a further epoch', () => {
     expect((await reconcile()).calls).toContain(`start ${idOf(2)}`);
   });
 
-  it('takes over when the entity has retired although nobody has deleted its object [F17]', async () => {
+  it('takes over when the entity has retired although its object was not deleted', async () => {
     const { reconcile, world, end } = setup();
     await reconcile();
     world.result = { kind: 'retired' };
@@ -221,10 +221,10 @@ describe('a further epoch', () => {
   it.each<[string, (given: EntityInput) => unknown, Partial<WorkflowDescription>]>([
     ['of another type', (given) => given, { type: 'other' }],
     ['on another queue', (given) => given, { taskQueue: 'other' }],
-    ['that claims to continue another', (given) => ({ ...given, carried: { sequence: 1, state: {} } }), {}],
-    ['of another epoch', (given) => ({ ...given, entity: { ...given.entity, epoch: 1 } }), {}],
-    ['that was given nothing', () => undefined, {}],
-  ])('passes over a workflow id that a stranger has taken: one %s [F17]', async (_, change, more) => {
+    ['that claims to continue another run', (given) => ({ ...given, carried: { sequence: 1, state: {} } }), {}],
+    ['with the wrong epoch', (given) => ({ ...given, entity: { ...given.entity, epoch: 1 } }), {}],
+    ['that has no input', () => undefined, {}],
+  ])('skips a workflow id that is taken by a foreign workflow %s', async (_, change, more) => {
     const { reconcile, world, end } = setup();
     await reconcile();
     const [first] = world.inputs;
@@ -241,7 +241,7 @@ describe('a further epoch', () => {
     expect(world.live.status?.epoch?.epoch).toBe(3);
   });
 
-  it('is not begun by a replica whose cache is behind', async () => {
+  it('is not started by a replica whose cache is stale', async () => {
     const { reconcile, world, end, silence } = setup();
     await reconcile();
     const stale = world.live;
@@ -252,7 +252,7 @@ describe('a further epoch', () => {
     expect((await reconcile(stale)).calls).toEqual(['describe']);
   });
 
-  it('waits longer each time that one ends at once', async () => {
+  it('backs off longer each time an epoch ends immediately', async () => {
     const { reconcile, world, end } = setup();
     await reconcile();
     const waits: number[] = [];
@@ -270,7 +270,7 @@ describe('a further epoch', () => {
     expect(waits).toEqual([...waits].sort((a, b) => a - b));
   });
 
-  it('never follows an end that the entity has chosen itself', async () => {
+  it('is never started after the entity has ended itself', async () => {
     const { reconcile, world, end } = setup();
     await reconcile();
     world.result = { kind: 'ended', reason: 'Done', message: '' };
@@ -285,7 +285,7 @@ describe('a deletion', () => {
     world.live = { ...world.live, metadata: { ...world.live.metadata, deletionTimestamp: 't' } };
   };
 
-  it('asks the workflow to retire, which takes the finalizer off itself', async () => {
+  it('signals the workflow to retire and leaves removing the finalizer to it', async () => {
     const { reconcile, world } = setup();
     await reconcile();
     beDeleted(world);
@@ -293,14 +293,14 @@ describe('a deletion', () => {
     expect(world.live.metadata.finalizers).toEqual([FINALIZER]);
   });
 
-  it('of an object that nobody has looked after lets it go', async () => {
+  it('removes the finalizer from an object that never had a workflow', async () => {
     const { reconcile, world } = setup();
     world.live = { ...world.live, metadata: { ...world.live.metadata, finalizers: [FINALIZER] } };
     beDeleted(world);
     expect((await reconcile()).calls).toEqual(['describe', 'finalizers ']);
   });
 
-  it('of an object whose workflow is gone gives it to a further epoch, which knows that it is to retire', async () => {
+  it('starts a new epoch with a retire request if the workflow is gone', async () => {
     const { reconcile, world, end } = setup();
     await reconcile();
     end(1, 'Closed', 100_000);
@@ -311,7 +311,7 @@ describe('a deletion', () => {
     expect(world.inputs[1]?.retire).toEqual({ reason: 'the thing was deleted', seal: 'seal' });
   });
 
-  it('is let through by a person where nobody answers', async () => {
+  it('can be forced with an annotation when the workflow does not respond', async () => {
     const { reconcile, world } = setup();
     await reconcile();
     beDeleted(world);

@@ -19,13 +19,13 @@ function setup(looks: (string | undefined | Error)[]) {
   return { gate, told, abort, run: () => gate.run(abort.signal) };
 }
 
-it('is closed until a look has found nothing, tells so once, and opens by itself', async () => {
+it('stays closed until a check passes, logs the reason once, and opens automatically', async () => {
   const { gate, told, abort, run } = setup(['it runs', 'it runs', undefined]);
   let opened = 0;
   gate.onOpen(() => {
     opened += 1;
   });
-  expect(gate.closed()).toContain('not looked yet');
+  expect(gate.closed()).toContain('has not checked yet');
   const running = run();
   await gate.whenOpen();
   expect(gate.closed()).toBeUndefined();
@@ -46,7 +46,7 @@ it('closes again when the other controller comes back', async () => {
   await running;
 });
 
-it('neither opens nor closes by a look that fails, and says why it stays closed', async () => {
+it('keeps its state when a check fails, and reports why it stays closed', async () => {
   const shut = setup([new Error('forbidden')]);
   const first = shut.run();
   await sleep(20);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { diffFields, sameJson } from './json-diff.js';
 import type { PatchOperation } from './json-diff.js';
 
-/** Applies what the API server would, for paths of one or two steps. */
+/** Applies JSON Patch operations as the API server would, for paths of one or two segments. */
 function apply(
   object: Record<string, unknown>,
   operations: readonly PatchOperation[],
@@ -43,10 +43,10 @@ const object = fc.dictionary(
   },
 );
 
-it('turns any object into any other, and equal ones with nothing', () => {
+it('produces a patch between any two objects, and an empty patch for equal ones', () => {
   fc.assert(
     fc.property(object, object, (from, to) => {
-      // The little patcher above cannot set this one key on a plain object.
+      // The minimal `apply` above cannot set this key on a plain object.
       fc.pre(!Object.hasOwn(from, '__proto__') && !Object.hasOwn(to, '__proto__'));
       expect(sameJson(apply(from, diffFields('/status', from, to)), to)).toBe(true);
       expect(diffFields('/status', to, structuredClone(to))).toEqual([]);
@@ -62,7 +62,7 @@ it('replaces only the items that changed', () => {
   ]);
 });
 
-it('takes an undefined field for an absent one', () => {
+it('treats an undefined field as absent', () => {
   expect(diffFields('/status', { a: 1 }, { a: 1, b: undefined })).toEqual([]);
   expect(diffFields('/status', { a: 1 }, { a: undefined })).toEqual([{ op: 'remove', path: '/status/a' }]);
 });

@@ -13,7 +13,7 @@ function setup() {
   return { fired, timers: createKeyTimers((key) => fired.push(key)) };
 }
 
-it('fires a key once, at the sooner of two times', () => {
+it('fires a key once, at the earlier of two times', () => {
   const { fired, timers } = setup();
   timers.set('a', 200);
   timers.set('a', 100);
@@ -25,7 +25,7 @@ it('fires a key once, at the sooner of two times', () => {
   expect(fired).toEqual(['a', 'b']);
 });
 
-it('may be set again when a key fires', () => {
+it('lets a key be set again after it fires', () => {
   const { fired, timers } = setup();
   timers.set('a', 100);
   vi.advanceTimersByTime(100);

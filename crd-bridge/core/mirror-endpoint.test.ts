@@ -46,7 +46,7 @@ function setup(options: { isVouched?: boolean } = {}) {
 }
 
 describe('an update', () => {
-  it('is handed to the row of its kind, which has heard of the run by then', async () => {
+  it('is passed to the controller of its kind, which is first notified that the run is active', async () => {
     const { calls, endpoint } = setup();
     await endpoint.mirror(envelope('Run'));
     await endpoint.record(envelope('Entity'));
@@ -59,19 +59,19 @@ describe('an update', () => {
     ]);
   });
 
-  it('in the shape of an earlier release is taken by the row that knows it', async () => {
+  it('in the format of an earlier release goes to the controller that recognizes it', async () => {
     const { calls, endpoint } = setup();
     await endpoint.mirror({ old: true });
     expect(calls).toContain('mirror o {"old":true}');
   });
 
-  it('of a stranger is neither heard nor counted', async () => {
+  it('from an unverified sender is neither handled nor counted', async () => {
     const { calls, endpoint } = setup({ isVouched: false });
     await expect(endpoint.mirror(envelope('Run'))).rejects.toThrow('a stranger');
     expect(calls).toEqual([]);
   });
 
-  it('of a kind that is not known yet is tried again; what no kind sends, and what a kind does not know, is not', async () => {
+  it('is retried for an unknown kind, but not if it is malformed or its kind does not support it', async () => {
     const { endpoint } = setup();
     await expect(endpoint.mirror(envelope('Other'))).rejects.toMatchObject({ nonRetryable: false });
     await expect(endpoint.mirror({ nonsense: true })).rejects.toMatchObject({ nonRetryable: true });
@@ -79,8 +79,8 @@ describe('an update', () => {
   });
 });
 
-describe('updates of one object', () => {
-  it('that come while one is written go out together, and fail together', async () => {
+describe('updates to one object', () => {
+  it('are batched while a write is in flight, and fail together', async () => {
     const written: number[][] = [];
     let open: () => void = () => undefined;
     const latch = new Promise<void>((resolve) => {

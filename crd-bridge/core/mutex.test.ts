@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createKeyedMutex } from './mutex.js';
 
-it('runs one piece of work at a time for a key, in order, whatever fails', async () => {
+it('runs one task at a time per key, in order, even when a task fails', async () => {
   const mutex = createKeyedMutex();
   const log: string[] = [];
   const work = (name: string, ms: number, fail = false) =>
@@ -26,7 +26,7 @@ it('runs one piece of work at a time for a key, in order, whatever fails', async
   expect(log.indexOf('other key')).toBeLessThan(log.indexOf('one ends'));
 });
 
-it('tells what runs, what waits, and for how long the slowest runs', async () => {
+it('reports the number of holders and waiters, and the longest hold time', async () => {
   let now = 1000;
   const mutex = createKeyedMutex(() => now);
   expect(mutex.load()).toEqual({ held: 0, waiting: 0, longestHeldMs: 0 });

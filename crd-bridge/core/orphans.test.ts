@@ -11,7 +11,7 @@ const memo = (name: string): RunMemo => ({
   snapshot: { name: '', namespace: 'ns', digest: '', parts: 1 },
 });
 
-/** A sweep over the runs that the test has open in Temporal and the objects that it has in Kubernetes. */
+/** An orphan sweep over fake open runs in Temporal and fake objects in Kubernetes. */
 function setup(
   times: Partial<Pick<OrphanSweepOptions, 'intervalMs' | 'confirmMs' | 'now' | 'departures'>> = {},
 ) {
@@ -59,7 +59,7 @@ function setup(
   return { world, orphans, at };
 }
 
-it('cancels a run only when its object was gone twice, 30 s apart [S5.44]', async () => {
+it('cancels a run only when its object is missing in two checks 30 s apart [S5.44]', async () => {
   const { world, at } = setup();
   world.open.add('lost');
   await at(0);
@@ -69,7 +69,7 @@ it('cancels a run only when its object was gone twice, 30 s apart [S5.44]', asyn
   expect(world.cancelled).toEqual(['dr/c/lost']);
 });
 
-it('looks at its start, and again when the time between the two looks is over, not at the next sweep [F12] [S5.44]', async () => {
+it('checks at startup and again after the confirmation delay, without waiting for the next sweep [S5.44]', async () => {
   const { world, orphans } = setup({ intervalMs: 600_000, confirmMs: 30, now: Date.now });
   world.open.add('lost');
   const stop = new AbortController();
@@ -82,7 +82,7 @@ it('looks at its start, and again when the time between the two looks is over, n
   expect(world.asked).toBe(2);
 });
 
-it('lists workflows that stay open after an object has gone, and else every tenth time [S5.44]', async () => {
+it('lists long-lived workflows after an object is deleted, and otherwise every tenth interval [S5.44]', async () => {
   let departures = 0;
   const { world, orphans } = setup({ intervalMs: 5, confirmMs: 600_000, departures: () => departures });
   world.open.add('kept');
@@ -103,7 +103,7 @@ it('lists workflows that stay open after an object has gone, and else every tent
   await running;
 });
 
-it('sends a cancel again only at the next sweep', async () => {
+it('resends a cancellation only at the next sweep', async () => {
   const { world, at } = setup();
   world.open.add('lost');
   await at(0);
@@ -114,7 +114,7 @@ it('sends a cancel again only at the next sweep', async () => {
   expect(world.cancelled).toHaveLength(2);
 });
 
-it('starts anew when the object was there in between, or the API server did not answer', async () => {
+it('restarts the confirmation if the object reappears or the API server does not respond', async () => {
   const { world, at } = setup();
   world.open.add('lost');
   await at(0);
@@ -132,7 +132,7 @@ it('starts anew when the object was there in between, or the API server did not 
   expect(world.cancelled).toEqual(['dr/c/lost']);
 });
 
-it('asks nothing about runs whose object is in the cache', async () => {
+it('makes no API requests for runs whose object is in the cache', async () => {
   const { world, at } = setup();
   for (let n = 0; n < 100; n += 1) {
     world.open.add(`e${n}`);

@@ -15,22 +15,22 @@ const look = (items: unknown[] | Error, namespace = 'here') =>
     },
   )();
 
-describe('a further installation in a cluster', () => {
-  it('begins nothing while the first one is there, which goes on', async () => {
+describe('a second installation in a cluster', () => {
+  it('starts nothing while the first one exists, and the first one continues', async () => {
     const both = [deployment('here', '2026-01-02T00:00:00Z'), deployment('there', '2026-01-01T00:00:00Z')];
     expect(await look(both)).toMatch(
-      /Deployment there\/drover-bridge.*a cluster has one.*take this one away/,
+      /Deployment there\/drover-bridge.*one installation serves all namespaces.*uninstall this one/,
     );
     expect(await look(both, 'there')).toBeUndefined();
     expect(await look([deployment('there', '2026-01-01T00:00:00Z')])).toContain('there/drover-bridge');
   });
 
-  it('is none without replicas, and where nobody may look', async () => {
+  it('is not detected if it has no replicas or listing Deployments is forbidden', async () => {
     expect(await look([])).toBeUndefined();
     expect(await look([deployment('there', '2026-01-01T00:00:00Z', 0)])).toBeUndefined();
     expect(await look(new KubeError('no', { code: 403, reason: 'Forbidden' }))).toBeUndefined();
     await expect(look(new KubeError('away', { code: 0, reason: 'Unreachable' }))).rejects.toThrow(
-      /cannot tell whether another Drover.*away/,
+      /cannot check for another Drover.*away/,
     );
   });
 });

@@ -8,7 +8,7 @@ import type { Peers, PeersOptions } from './peers.js';
 const log = createLog({ component: 'bridge', level: 'silent' });
 const UIDS = Array.from({ length: 300 }, (_, n) => `uid-${n}`);
 
-/** Leases as an API server keeps them, and bridges that look at them every few milliseconds. */
+/** A fake API server that stores Leases, and bridges that poll them every few milliseconds. */
 function cluster() {
   const leases = new Map<string, KubeObject & { spec?: object }>();
   const stops: (() => Promise<void>)[] = [];
@@ -51,7 +51,7 @@ function cluster() {
 const firsts = (bridges: readonly Peers[]): number[] =>
   bridges.map((each) => UIDS.filter((uid) => each.isFirst(uid)).length);
 
-it('of several bridges one begins with an object, each with its share [S6.26]', async () => {
+it('assigns each object to exactly one bridge, and gives every bridge a share [S6.26]', async () => {
   const { join, end } = cluster();
   const bridges = [join(), join(), join()].map(({ peers }) => peers);
   await expect.poll(() => firsts(bridges).reduce((sum, count) => sum + count, 0)).toBe(UIDS.length);
@@ -59,13 +59,13 @@ it('of several bridges one begins with an object, each with its share [S6.26]', 
   await end();
 });
 
-it('one that has gone, or says nothing any more, leaves its share to the others [S6.26]', async () => {
+it('reassigns the share of a bridge that shuts down or stops renewing its Lease [S6.26]', async () => {
   const { leases, kube, join, end } = cluster();
   const [one, two] = [join(), join()];
   await expect.poll(() => firsts([one.peers, two.peers]).reduce((sum, each) => sum + each, 0)).toBe(300);
   await two.leave();
   await expect.poll(() => firsts([one.peers])).toEqual([300]);
-  // A bridge that has died keeps its Lease.
+  // A crashed bridge leaves its Lease behind.
   await kube.create({ metadata: { name: 'drover-bridge-dead' }, spec: { renewTime: 'then' } });
   await expect.poll(() => firsts([one.peers])[0]).toBeLessThan(300);
   await expect.poll(() => firsts([one.peers])).toEqual([300]);
@@ -74,7 +74,7 @@ it('one that has gone, or says nothing any more, leaves its share to the others 
   expect([...leases.keys()]).toEqual(['drover-bridge-dead']);
 });
 
-it('without the right to Leases a bridge begins with everything, as if alone [S6.26]', async () => {
+it('takes every object, as if alone, without permission to use Leases [S6.26]', async () => {
   const { join, end } = cluster();
   let asked = 0;
   const refuse = (): Promise<never> => {

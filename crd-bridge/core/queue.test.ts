@@ -25,10 +25,10 @@ afterEach(async () => {
   vi.useRealTimers();
 });
 
-/** Each turn of the faked clock takes a millisecond. */
+/** Rounds off the millisecond that each turn of the fake clock adds. */
 const rounded = (ms: number): number => Math.round(ms / 20) * 20;
 
-/** Work that ends when told to. */
+/** A handler whose calls finish only when the test ends them. */
 function latch() {
   const running: string[] = [];
   const ends = new Map<string, () => void>();
@@ -49,7 +49,7 @@ function latch() {
 }
 
 describe('queue', () => {
-  it('works apart from whoever adds a key, such as his trace', async () => {
+  it('does not inherit the async context, such as the trace, of the caller that adds a key', async () => {
     const storage = new AsyncLocalStorage<string>();
     const seen: [string, string | undefined][] = [];
     const queue = make({
@@ -72,7 +72,7 @@ describe('queue', () => {
     ]);
   });
 
-  it('never handles a key twice at once, and once more when it came up meanwhile', async () => {
+  it('never handles a key concurrently, and handles it again if it was added in the meantime', async () => {
     const work = latch();
     const queue = make({ handle: work.handle });
     queue.add('a');
@@ -88,7 +88,7 @@ describe('queue', () => {
     expect(queue.depth).toBe(0);
   });
 
-  it('handles no more keys at once than allowed, and the others in order [S5.17]', async () => {
+  it('respects the concurrency limit and handles waiting keys in order [S5.17]', async () => {
     const work = latch();
     const queue = make({ handle: work.handle, concurrency: 2 });
     for (const key of ['a', 'b', 'c', 'd']) queue.add(key);
@@ -102,7 +102,7 @@ describe('queue', () => {
     expect(queue.depth).toBe(0);
   });
 
-  it('handles urgent keys before all others and in places of their own, and then what goes on before what begins [S6.13]', async () => {
+  it('handles urgent keys first, in dedicated slots, then ongoing work before new starts [S6.13]', async () => {
     const work = latch();
     const ranks: Record<string, QueueRank> = { urgent: 0, other: 0, third: 0, goes: 1, cancelled: 2 };
     const queue = make({ handle: work.handle, concurrency: 4, rank: (key) => ranks[key] ?? 2 });
@@ -120,7 +120,7 @@ describe('queue', () => {
     await stopped;
   });
 
-  it('lets others have their turn between keys that need nothing', async () => {
+  it('yields to the event loop between keys that finish immediately', async () => {
     vi.useRealTimers();
     let handled = 0;
     const queue = make({
@@ -135,7 +135,7 @@ describe('queue', () => {
     await vi.waitUntil(() => handled === 1000, { timeout: 20_000 });
   });
 
-  it('waits as long as a server has asked for, when that is longer [S6.13]', async () => {
+  it('waits for the delay that a server requests if it exceeds the backoff [S6.13]', async () => {
     const times: number[] = [];
     const started = Date.now();
     const queue = make({
@@ -150,7 +150,7 @@ describe('queue', () => {
     expect(times.map(rounded)).toEqual([0, 700, 900]);
   });
 
-  it('puts off a key that fails longer and longer, up to a limit, while others go on', async () => {
+  it('backs off exponentially on a failing key, up to a limit, while other keys proceed', async () => {
     const times: number[] = [];
     const started = Date.now();
     let good = 0;
@@ -175,7 +175,7 @@ describe('queue', () => {
     expect(times.slice(0, 6).map(rounded)).toEqual([0, 100, 300, 700, 1500, 2500]);
   });
 
-  it('starts the waits anew after a success', async () => {
+  it('resets the backoff after a success', async () => {
     let failures = 3;
     const times: number[] = [];
     const queue = make({
@@ -194,7 +194,7 @@ describe('queue', () => {
     expect(times).toHaveLength(6);
   });
 
-  it('looks again when asked to, and at the sooner of two times', async () => {
+  it('requeues a key on request, at the earliest of the requested times', async () => {
     const times: number[] = [];
     const started = Date.now();
     const queue = make({
@@ -211,7 +211,7 @@ describe('queue', () => {
     expect(times.map(rounded)).toEqual([0, 200]);
   });
 
-  it('waits for what is under way when it stops, and takes nothing more', async () => {
+  it('waits for in-flight work when it stops, and accepts no more keys', async () => {
     const work = latch();
     const queue = make({ handle: work.handle });
     queue.add('a');

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { readRequester, writeRequester } from './requester.js';
 
-it('keeps all that decides', () => {
+it('round-trips every field that affects authorization', () => {
   const alice = { user: 'alice', uid: 'u', groups: ['ops', 'dr'], extra: { scopes: ['a'] } };
   expect(readRequester(writeRequester(alice))).toEqual(alice);
   expect(readRequester(writeRequester({ user: 'bob' }))).toEqual({ user: 'bob' });
 });
 
-it('is never long, and leaves out rather than invents', () => {
+it('limits the size by dropping data, never by altering it', () => {
   const groups = Array.from({ length: 3000 }, (_, index) => `group-${index}`);
   const text = writeRequester({ user: 'alice', groups, extra: { scopes: ['a'] } });
   expect(text.length).toBeLessThanOrEqual(16 * 1024);
@@ -19,7 +19,7 @@ it('is never long, and leaves out rather than invents', () => {
 });
 
 it.each([undefined, '', '{', '[]', '{"groups":["system:masters"]}', '{"user":1}'])(
-  'reads nobody from %j',
+  'reads no requester from %j',
   (text) => {
     expect(readRequester(text)).toBeUndefined();
   },

@@ -46,7 +46,7 @@ const read = (annotations: Record<string, string>, allowUnverified = false, uid 
   readRequests({ uid, annotations }, { rules, sealer, allowUnverified });
 
 describe('requests [T1.8]', () => {
-  it('are taken off and recorded with who asked and when', async () => {
+  it('are removed from the annotations and recorded with the requester and the time', async () => {
     const stamps = await stampsOf({ 'toy.dev/stop': 'now' }, {});
     expect(Object.keys(stamps).sort()).toEqual(['toy.dev/requests', 'toy.dev/stop']);
     expect(stamps['toy.dev/stop']).toBeUndefined();
@@ -63,7 +63,7 @@ describe('requests [T1.8]', () => {
     ]);
   });
 
-  it('keep the newest fifty', async () => {
+  it('are limited to the newest fifty', async () => {
     let records: Record<string, string> = {};
     for (let n = 1; n <= 53; n += 1) {
       const stamps = await stampsOf({ ...records, 'toy.dev/stop': String(n) }, records);
@@ -73,7 +73,7 @@ describe('requests [T1.8]', () => {
     expect([requests.length, requests[0]?.text, requests.at(-1)?.text]).toEqual([50, '4', '53']);
   });
 
-  it('records that somebody else has written are put back, and count for no object', async () => {
+  it('restore records that a user has overwritten, and ignore altered or copied records', async () => {
     const { 'toy.dev/requests': records = '' } = await stampsOf({ 'toy.dev/go': 'on' }, {});
     expect(await stampsOf({ 'toy.dev/requests': '[]' }, { 'toy.dev/requests': records })).toEqual({
       'toy.dev/requests': records,
@@ -83,25 +83,25 @@ describe('requests [T1.8]', () => {
     expect((await read({ 'toy.dev/requests': '[{"id":1}, null]' })).requests).toEqual([]);
   });
 
-  it('one that means nothing, or may not be made, is refused with what is allowed', async () => {
+  it('are rejected if invalid or not permitted, with a message that states what is allowed', async () => {
     expect(await stamp({ 'toy.dev/stop': 'bad' }, {})).toMatchObject({
       kind: 'refused',
       response: { message: 'allowed is good' },
     });
     expect(await stamp({ 'toy.dev/stop': 'x'.repeat(2001) }, {})).toMatchObject({
-      response: { message: expect.stringContaining('allowed are 2000') as string },
+      response: { message: expect.stringContaining('the maximum is 2000') as string },
     });
     expect(await stamp({ 'toy.dev/stop': 'now' }, undefined, { operation: 'CREATE' })).toMatchObject({
-      response: { message: expect.stringContaining('create it first') as string },
+      response: { message: expect.stringContaining('create the object first') as string },
     });
   });
 
-  it('what stood there before was not asked for by this user', async () => {
+  it('are not attributed to a user who leaves an existing annotation unchanged', async () => {
     const stood = { 'toy.dev/stop': 'now' };
     expect(await stampsOf(stood, stood)).toEqual({ 'toy.dev/requests': undefined });
   });
 
-  it('without admission an annotation counts only where the installation says so, and is one request', async () => {
+  it('that bypass admission count only if the installation allows it, as one request per annotation', async () => {
     const annotations = { 'toy.dev/stop': 'now' };
     expect(await read(annotations)).toEqual({ requests: [], unverified: [{ verb: 'stop', text: 'now' }] });
     const { requests } = await read(annotations, true);
@@ -111,7 +111,7 @@ describe('requests [T1.8]', () => {
     expect(requestIds({ uid: UID, annotations }, { rules, allowUnverified: false })).toEqual([]);
   });
 
-  it('each is one Update under its id, sent until the workflow has it', async () => {
+  it('are each sent as one Update with their id, until the workflow accepts it', async () => {
     const sent: unknown[] = [];
     const [delivery] = requestDeliveries(
       {
