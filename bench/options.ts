@@ -6,7 +6,7 @@ import type { Fleet } from './model/model.js';
 import { PEERS } from './peers/index.js';
 import type { PeerName } from './peers/index.js';
 
-/** What was asked for on the command line. */
+/** The parsed command-line options. */
 export interface BenchOptions {
   scenarios: Scenario[];
   peer: PeerName;
@@ -15,7 +15,7 @@ export interface BenchOptions {
   temporal?: string;
   temporalNamespace: string;
   durable: boolean;
-  /** Absent: three, or once for scenarios that take long. */
+  /** Defaults to three, or to one for slow scenarios. */
   repeat?: number;
   /** Sizes by name, for the scenarios that have them. */
   sizes: Record<string, number>;
@@ -29,14 +29,14 @@ export interface BenchOptions {
   serviceAccount?: string;
   step?: string;
   stepNamespace?: string;
-  /** What the other controller is, for the report. */
+  /** The version of the other controller, for the report. */
   peerVersion?: string;
   pids: Record<string, number>;
   kill?: string;
   restart?: string;
 }
 
-/** The options, a text to show, or what is wrong with them. */
+/** The result of parsing: a command with its options, a text to print, or a usage error. */
 export type ParsedOptions =
   | { kind: 'run'; options: BenchOptions }
   | { kind: 'model'; from: string; shape: string; fleet: Fleet }
@@ -82,7 +82,7 @@ const OPTIONS = {
   'database-cores': text,
 } as const;
 
-/** A hundred clusters of fifty plans on modest machines. */
+/** The default fleet: a hundred clusters with fifty plans each, on modest machines. */
 const FLEET = {
   clusters: 100,
   plans: 50,
@@ -92,7 +92,6 @@ const FLEET = {
   'database-cores': 4,
 } as const;
 
-/** Reads the command line. */
 export function parseOptions(argv: readonly string[], known: readonly Scenario[]): ParsedOptions {
   try {
     return read(argv, known);
@@ -125,17 +124,17 @@ function read(argv: readonly string[], known: readonly Scenario[]): ParsedOption
   }
   if (positionals.length === 0) return { kind: 'help', text: helpText(known) };
   const peer = PEERS.find((name) => name === (values.peer ?? 'drover'));
-  if (peer === undefined) throw new Error(`--peer ${values.peer}: give one of ${PEERS.join(', ')}`);
+  if (peer === undefined) throw new Error(`--peer ${values.peer}: must be one of ${PEERS.join(', ')}`);
   const scenarios = chosen(positionals, known, peer);
   if (values.kubeconfig !== undefined && values['data-dir'] !== undefined)
-    throw new Error('--kubeconfig and --data-dir both say what to measure: give one of them');
+    throw new Error('--kubeconfig and --data-dir are mutually exclusive');
   const sizes = pairs('--set', values.set, (value) => count('--set', value));
   if (values.runs !== undefined) sizes['runs'] = count('--runs', values.runs);
   for (const name of Object.keys(sizes)) {
     const have = scenarios.filter((scenario) => name in scenario.sizes);
     if (have.length > 0) continue;
     const all = [...new Set(scenarios.flatMap((scenario) => Object.keys(scenario.sizes)))];
-    throw new Error(`no chosen scenario has a size "${name}"; they have: ${all.join(', ') || 'none'}`);
+    throw new Error(`no selected scenario has a size "${name}"; available sizes: ${all.join(', ') || 'none'}`);
   }
   return {
     kind: 'run',
@@ -181,12 +180,12 @@ function chosen(names: readonly string[], known: readonly Scenario[], peer: Peer
     if (!all.includes(name)) {
       const [near] = nearNames(name, all);
       throw new Error(
-        `no scenario "${name}"${near === undefined ? '' : `; did you mean "${near}"?`} "npm run bench -- list" shows them all`,
+        `no scenario "${name}"${near === undefined ? '' : `; did you mean "${near}"?`} "npm run bench -- list" lists all scenarios`,
       );
     }
     if (!fitting.some((scenario) => scenario.name === name))
       throw new Error(
-        `scenario "${name}" measures what only Drover has; with --peer ${peer} there are: ${fitting.map((s) => s.name).join(', ')}`,
+        `scenario "${name}" supports only Drover; scenarios for --peer ${peer}: ${fitting.map((s) => s.name).join(', ')}`,
       );
   }
   return fitting.filter(({ name }) => names.includes(name));
@@ -195,7 +194,7 @@ function chosen(names: readonly string[], known: readonly Scenario[], peer: Peer
 function count(option: string, value: string): number {
   const number = Number(value);
   if (!Number.isInteger(number) || number < 1)
-    throw new Error(`${option} ${value}: give a whole number from 1 on`);
+    throw new Error(`${option} ${value}: must be a positive integer`);
   return number;
 }
 
@@ -207,7 +206,7 @@ function pairs<T>(
   return Object.fromEntries(
     (values ?? []).map((pair) => {
       const at = pair.indexOf('=');
-      if (at < 1) throw new Error(`${option} ${pair}: give NAME=VALUE`);
+      if (at < 1) throw new Error(`${option} ${pair}: expected NAME=VALUE`);
       return [pair.slice(0, at), read(pair.slice(at + 1))];
     }),
   );
@@ -227,48 +226,48 @@ function listText(known: readonly Scenario[]): string {
 function helpText(known: readonly Scenario[]): string {
   return `Measures Drover, or another controller for comparison, on real servers.
 
-  npm run bench -- SCENARIO...            brings a system up, measures, takes it down
-  npm run bench -- all                    every scenario; takes an hour
-  npm run bench -- list                   what there is, and the sizes that can be changed
+  npm run bench -- SCENARIO...            start a local environment, measure it and stop it
+  npm run bench -- all                    run every scenario; takes an hour
+  npm run bench -- list                   list the scenarios and their configurable sizes
 
 Scenarios: ${known.map(({ name }) => name).join(', ')}
 
-What is measured
-  --data-dir DIR         the embedded default in DIR: used as it is when it is up, else brought up and left up
-  --durable              bring it up on disk, as "drover up" does, instead of in memory without fsync
-  --kubeconfig FILE      a cluster on which the controller runs already
-  --temporal HOST:PORT   with --kubeconfig: its Temporal, for histories and the floor
+System under test
+  --data-dir DIR         use the local environment in DIR; it is started if necessary and left running
+  --durable              store its data on disk, as "drover up" does, instead of in memory without fsync
+  --kubeconfig FILE      use a cluster on which the controller is already running
+  --temporal HOST:PORT   with --kubeconfig: its Temporal, for histories and the floor scenario
   --temporal-namespace   (default)
-  --env NAME=VALUE       environment of bridge and worker that are brought up, such as DROVER_MIRROR_INTERVAL=1s
-  --service-account NAME account that actions act as; needed where the installation sets no default
+  --env NAME=VALUE       environment variable for the bridge and the worker, such as DROVER_MIRROR_INTERVAL=1s
+  --service-account NAME service account for actions; required if the installation sets no default
 
-How
-  --repeat N             repetitions (3; 1 for scenarios that take long); figures are medians over them
-  --runs N               size "runs" of the scenarios that have it
-  --set NAME=N           another size, such as --set executions=500
-  --profile DIR          write CPU profiles of bridge and worker to DIR when they end
-  --recorder-host HOST   address of this machine by which actions reach it (127.0.0.1)
+Measurement
+  --repeat N             repetitions (3; 1 for slow scenarios); figures are medians across repetitions
+  --runs N               set the size "runs" of the scenarios that have it
+  --set NAME=N           set another size, such as --set executions=500
+  --profile DIR          write CPU profiles of the bridge and the worker to DIR when they exit
+  --recorder-host HOST   address at which actions reach this machine (127.0.0.1)
   --recorder-port PORT   (any)
 
-The report
+Report
   --out FILE             write all figures as JSON
-  --compare FILE         show how each figure stands to an earlier --out
-  --all                  show every figure, not only those that matter most
+  --compare FILE         compare each figure with an earlier --out file
+  --all                  show every figure, not only the main ones
 
-A fleet (docs/operate/sizing.md)
-  npm run bench -- model --from FILE      what many clusters need that fail over at once, from a measured throughput
+Fleet sizing (docs/operate/sizing.md)
+  npm run bench -- model --from FILE      predict a fleet-wide failover from a measured throughput
   --shape NAME           1x1 or 3x3 (3x3)
   --clusters N --plans N --cluster-cores N --workers N --temporal-cores N --database-cores N
                          (100, 50, 2, 1, 8, 4)
 
 Other controllers (bench/peers/README.md)
   --peer NAME            ${PEERS.join(', ')} (drover)
-  --peer-version TEXT    which version of it, and what is special about it, for the report
-  --pid NAME=PID         a process of this machine, and what it has started, to count CPU and memory of; several times
-  --kill COMMAND         resume: ends the controller at once
-  --restart COMMAND      resume: starts it again
-  --peer-step NAME       kubevela: step definition that calls are made by (request)
-  --peer-step-namespace  kubevela: where its step definitions are (vela-system)
+  --peer-version TEXT    its version and any special configuration, for the report
+  --pid NAME=PID         measure the CPU and memory of a local process and its children; repeatable
+  --kill COMMAND         resume: kills the controller
+  --restart COMMAND      resume: restarts the controller
+  --peer-step NAME       kubevela: the step definition that makes the calls (request)
+  --peer-step-namespace  kubevela: the namespace of its step definitions (vela-system)
 
 Examples
   npm run bench -- latency floor

@@ -129,7 +129,7 @@ async function open({ options, peer, progress, seen }: Frame): Promise<System> {
   try {
     seen.versions ??= await readVersions(system);
     const missing = await peer.missing(system.kube);
-    if (missing.length > 0) throw new Error(`${peer.title} is not installed there: ${missing.join('; ')}`);
+    if (missing.length > 0) throw new Error(`${peer.title} is not installed in the cluster: ${missing.join('; ')}`);
     return system;
   } catch (error) {
     await system.close();
@@ -141,7 +141,7 @@ interface Repetition {
   system: System;
   sizes: Record<string, number>;
   notes: Set<string>;
-  /** What it leaves behind goes with its system. */
+  /** Skips cleanup, because the whole system is deleted afterwards. */
   keep: boolean;
 }
 
@@ -153,9 +153,9 @@ async function repeatOnce(scenario: Scenario, frame: Frame, repetition: Repetiti
     pids: async () => ({ ...(await connected.pids()), ...options.pids }),
   };
   checkNeeds(scenario, system, options);
-  if (!canMeasure) notes.add('no Linux: CPU and memory are not measured');
+  if (!canMeasure) notes.add('not running on Linux: CPU and memory are not measured');
   else if (Object.keys(await system.pids()).length === 0)
-    notes.add('no processes of this machine are known (--pid NAME=PID): CPU and memory are not measured');
+    notes.add('no local processes are known (--pid NAME=PID): CPU and memory are not measured');
   const recorder = await startRecorder({
     ...(options.recorderHost !== undefined && { host: options.recorderHost }),
     ...(options.recorderPort !== undefined && { port: options.recorderPort }),
@@ -200,27 +200,27 @@ async function repeatOnce(scenario: Scenario, frame: Frame, repetition: Repetiti
 function checkNeeds({ name, needs }: Scenario, system: System, { kill, restart }: BenchOptions): void {
   if (needs === 'temporal' && system.temporal === undefined)
     throw new Error(
-      `scenario "${name}" starts workflows itself: name the Temporal with --temporal HOST:PORT`,
+      `scenario "${name}" starts workflows directly: specify Temporal with --temporal HOST:PORT`,
     );
   if (needs === 'embedded' && system.embedded === undefined)
-    throw new Error(`scenario "${name}" starts and stops the bridge itself: it needs the embedded default`);
+    throw new Error(`scenario "${name}" starts and stops the bridge: it needs the local environment`);
   if (needs === 'processes' && system.embedded === undefined && (kill === undefined || restart === undefined))
     throw new Error(
-      `scenario "${name}" kills the controller: say how with --kill COMMAND and --restart COMMAND`,
+      `scenario "${name}" kills the controller: pass --kill COMMAND and --restart COMMAND`,
     );
 }
 
-/** What follows is not to be measured together with the removal. */
+/** Deletes the namespaces and waits until they are gone, so that the deletion does not affect the next measurement. */
 async function removeNamespaces({ system, progress }: Bench, names: readonly string[]): Promise<void> {
   const { kube } = system;
-  const step = progress.begin('removing what the scenario made');
+  const step = progress.begin('deleting the scenario\'s objects');
   try {
     const end = Date.now() + REMOVAL_MS;
     for (const name of names) await kube.delete({ apiVersion: 'v1', kind: 'Namespace', name });
     for (const name of names) {
       while ((await kube.get({ apiVersion: 'v1', kind: 'Namespace', name })) !== undefined) {
         if (Date.now() > end)
-          throw new Error(`namespace ${name} is still there after ${REMOVAL_MS / 60_000} minutes`);
+          throw new Error(`namespace ${name} still exists after ${REMOVAL_MS / 60_000} minutes`);
         await sleep(500);
       }
     }

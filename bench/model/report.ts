@@ -5,9 +5,10 @@ import type { Fleet, RunCosts } from './model.js';
 const PROCESSES = ['temporal', 'worker', 'bridge', 'apiserver', 'etcd'] as const;
 
 /**
- * The lines of `npm run bench -- model`: the model held against the measurement it is made from, and the prediction.
+ * Returns the output of `npm run bench -- model`: the model compared with the measurement it is based on, and the
+ * prediction.
  *
- * @throws Error when the file has no scenario `throughput` with that shape
+ * @throws Error if the file has no `throughput` scenario with that shape
  */
 export function modelLines(results: Results, options: { shape: string; fleet: Fleet }): string[] {
   const { shape, fleet } = options;
@@ -18,7 +19,7 @@ export function modelLines(results: Results, options: { shape: string; fleet: Fl
     const found = known(name);
     if (found === undefined)
       throw new Error(
-        `the file has no figure "${name}" of the scenario throughput; write one with: npm run bench -- throughput --out FILE`,
+        `the file has no figure "${name}" in the throughput scenario; create one with: npm run bench -- throughput --out FILE`,
       );
     return found;
   };
@@ -35,9 +36,9 @@ export function modelLines(results: Results, options: { shape: string; fleet: Fl
   const prediction = predict(costs, fleet);
   return [
     `a ${shape} run costs ${parts.reduce((sum, [, value]) => sum + value, 0).toFixed(3)} CPU seconds: ${parts.map(([name, value]) => `${name} ${value.toFixed(3)}`).join(', ')}`,
-    `measured here: ${runs} runs at once in ${measured.toFixed(1)} s on ${cores} cores; the model says ${together.toFixed(1)} s (${(together / measured).toFixed(2)} of it)`,
+    `measured here: ${runs} runs at once in ${measured.toFixed(1)} s on ${cores} cores; the model predicts ${together.toFixed(1)} s (${(together / measured).toFixed(2)}x)`,
     '',
-    `${fleet.clusters} clusters x ${fleet.plans} plans at once: ${prediction.runs} runs end within ${prediction.seconds.toFixed(0)} s, ${prediction.runsPerMinute.toFixed(0)} a minute`,
+    `${fleet.clusters} clusters x ${fleet.plans} plans at once: ${prediction.runs} runs finish within ${prediction.seconds.toFixed(0)} s, ${prediction.runsPerMinute.toFixed(0)} per minute`,
     ...prediction.passages.map(({ name, seconds }) => `  ${seconds.toFixed(1).padStart(8)} s  ${name}`),
   ];
 }

@@ -3,12 +3,12 @@ import { drKinds, planOf } from './dr-objects.js';
 import { hasKind } from './peer.js';
 import type { Peer } from './peer.js';
 
-/** The controller that the DR kinds come from, or any other that carries them out as it does. */
+/** The adapter for bcs-drplan-controller, which the DR kinds come from, or any compatible controller. */
 export function bcs(): Peer {
   return {
     ...drKinds,
     name: 'bcs',
-    title: 'original controller of the DR kinds',
+    title: 'bcs-drplan-controller',
     async missing(kube) {
       const [original, ours] = await Promise.all([
         hasKind(kube, API_VERSION, 'DRPlanExecution'),
@@ -17,10 +17,10 @@ export function bcs(): Peer {
       return [
         ...(original
           ? []
-          : ['the definitions of its kinds are not installed: apply those that come with it']),
+          : ['its CRDs are not installed: apply the CRDs that it ships with']),
         ...(ours
           ? [
-              'Drover is installed in this cluster and would carry its executions out: use a cluster of its own',
+              'Drover is installed in this cluster and would run its executions: use a separate cluster',
             ]
           : []),
       ];

@@ -1,4 +1,4 @@
-/** Objects of the DR kinds, in the spelling that every generation of their controllers accepts. */
+/** Builds objects of the DR kinds in a form that every generation of their controllers accepts. */
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import { isTerminalItem } from '../../api/core/phase.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -9,15 +9,15 @@ import type { Change, Peer, PlannedRun, RunPhase } from './peer.js';
 const WORKFLOW = { apiVersion: API_VERSION, kind: 'DRWorkflow' };
 const PLAN = { apiVersion: API_VERSION, kind: 'DRPlan' };
 const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' };
-/** Nothing here is to be tried twice: what fails is to be seen. */
+/** Retries are disabled, so that every failure is visible. */
 const RETRY = { limit: 0, interval: '1s', backoffMultiplier: '1.0' };
 
 const workflowName = ({ shape, variant }: PlannedRun): string =>
   `calls-${shape.actions}${variant === 0 ? '' : `-v${variant}`}`;
 
 /**
- * The workflow of a shape: it calls the recorder, and learns from parameters which run and stage it is part of. With
- * everything spelled out that a defaulting webhook would add, for controllers that run without one.
+ * Builds the workflow for a shape. It calls the recorder, and receives its run and stage as parameters. All defaults
+ * are explicit, for controllers that run without a defaulting webhook.
  */
 export function workflowOf(run: PlannedRun): KubeObject {
   const { shape, namespace, url } = run;
@@ -45,7 +45,6 @@ export function workflowOf(run: PlannedRun): KubeObject {
   };
 }
 
-/** The plan of a run. */
 export function planOf(run: PlannedRun, more: Record<string, unknown> = {}): KubeObject {
   const { shape, name, namespace } = run;
   const workflows = shape.workflows ?? 1;
@@ -72,7 +71,7 @@ export function planOf(run: PlannedRun, more: Record<string, unknown> = {}): Kub
   };
 }
 
-/** The execution that starts a run. */
+/** Builds the execution that starts a run. */
 export const executionOf = (
   { name, plan = name, namespace }: PlannedRun,
   more: Record<string, unknown> = {},
@@ -82,7 +81,7 @@ export const executionOf = (
   spec: { planRef: plan, operationType: 'Execute', ...more },
 });
 
-/** Reads both spellings of the end of a cancelled run. */
+/** Returns the phase of a run. Accepts both `Cancelled` and `Canceled`. */
 export function phaseOf(object: KubeObject): RunPhase {
   switch ((object as unknown as DRPlanExecution).status?.phase) {
     case 'Succeeded':
@@ -97,11 +96,11 @@ export function phaseOf(object: KubeObject): RunPhase {
   }
 }
 
-/** Stages, workflows and actions that an ended execution does not show as ended. */
+/** Counts the stages, workflows and actions that a finished execution does not show as finished. */
 export function openStepsOf(object: KubeObject): number | undefined {
   const stages = (object as unknown as DRPlanExecution).status?.stageStatuses;
   if (stages === undefined) return undefined;
-  // The later generation of the original has a phase of its own for what a cancel ended.
+  // The later generation of bcs-drplan-controller has a separate phase for canceled steps.
   const isOpen = ({ phase }: { phase: string }): boolean => !isTerminalItem(phase) && phase !== 'Canceled';
   return stages
     .flatMap((stage) => [
@@ -117,13 +116,13 @@ export function openStepsOf(object: KubeObject): number | undefined {
 const isReady = (object: KubeObject): boolean =>
   (object as { status?: { phase?: string } }).status?.phase === 'Ready';
 
-/** What both generations understand as a request to cancel. */
+/** Builds a cancel request that both generations understand. */
 export const cancelOf = (): Change => ({
   kind: 'merge',
   patch: { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
 });
 
-/** What a plan and its execution have in common for every controller of the DR kinds. */
+/** The adapter methods shared by all controllers of the DR kinds. */
 export const drKinds: Omit<Peer, 'name' | 'title' | 'missing' | 'plan'> = {
   runType: EXECUTION,
   shared: (run) => [workflowOf(run)],
@@ -131,7 +130,7 @@ export const drKinds: Omit<Peer, 'name' | 'title' | 'missing' | 'plan'> = {
   accepted: { type: PLAN, isAccepted: isReady },
   run: (run) => executionOf(run),
   phase: phaseOf,
-  explain: (object) => (object as unknown as DRPlanExecution).status?.message ?? 'it says nothing about it',
+  explain: (object) => (object as unknown as DRPlanExecution).status?.message ?? 'no status message',
   openSteps: openStepsOf,
   cancel: cancelOf,
 };

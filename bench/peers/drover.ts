@@ -3,7 +3,7 @@ import { drKinds, executionOf, planOf } from './dr-objects.js';
 import { hasKind } from './peer.js';
 import type { Peer } from './peer.js';
 
-/** Drover itself. */
+/** The adapter for Drover. */
 export function drover(options: { serviceAccount?: string }): Peer {
   const { serviceAccount } = options;
   return {
@@ -13,7 +13,7 @@ export function drover(options: { serviceAccount?: string }): Peer {
     async missing(kube) {
       return (await hasKind(kube, API_VERSION, 'DRPolicy'))
         ? []
-        : ['its definitions are not installed: kubectl apply -f deploy/crds'];
+        : ['its CRDs are not installed: kubectl apply -f deploy/crds'];
     },
     run: (run) => executionOf(run, run.plan === undefined ? {} : { rerun: 'Allowed' }),
     plan: (run) => [planOf(run, serviceAccount === undefined ? {} : { serviceAccountName: serviceAccount })],

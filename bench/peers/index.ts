@@ -7,16 +7,16 @@ import type { Peer } from './peer.js';
 export const PEERS = ['drover', 'bcs', 'kubevela'] as const;
 export type PeerName = (typeof PEERS)[number];
 
-/** What the adapters are told. */
+/** Options for the adapters. */
 export interface PeerOptions {
-  /** Drover: account that actions act as. */
+  /** For Drover: the service account that actions run as. */
   serviceAccount?: string;
-  /** KubeVela: step definition of a call. */
+  /** For KubeVela: the step definition that makes a call. */
   step?: string;
   stepNamespace?: string;
 }
 
-/** The adapter of a controller. */
+/** Creates the adapter for a controller. */
 export function peerOf(name: PeerName, options: PeerOptions): Peer {
   switch (name) {
     case 'drover':

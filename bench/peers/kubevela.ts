@@ -19,12 +19,12 @@ interface RunStatus {
 const statusOf = (object: KubeObject): RunStatus => (object as { status?: RunStatus }).status ?? {};
 
 /**
- * KubeVela Workflow: a WorkflowRun with its steps inline. A single call is a step; more are groups of steps, which end
- * one after another as stages do.
+ * The adapter for KubeVela Workflow. A run is a WorkflowRun with inline steps. A single call is one step. Several calls
+ * become step groups, which run in sequence like stages.
  *
- * @param options.step step definition that calls are made by. Default `request`, which comes with it and gives up after
- * 3 s: scenarios with longer calls need a copy of it with more time
- * @param options.stepNamespace where its definitions are. Default `vela-system`
+ * @param options.step the step definition that makes the calls. Defaults to the built-in `request`, which times out
+ *   after 3 s, so scenarios with longer calls need a copy with a longer timeout
+ * @param options.stepNamespace the namespace of the step definitions. Defaults to `vela-system`
  */
 export function kubevela(options: { step?: string; stepNamespace?: string }): Peer {
   const type = options.step ?? 'request';
@@ -35,12 +35,12 @@ export function kubevela(options: { step?: string; stepNamespace?: string }): Pe
     runType: RUN,
     async missing(kube) {
       if (!(await hasKind(kube, RUN.apiVersion, RUN.kind)))
-        return ['its definitions are not installed: apply the CustomResourceDefinitions that come with it'];
+        return ['its CRDs are not installed: apply the CRDs that it ships with'];
       const needed = [type, 'step-group'];
       const found = await Promise.all(needed.map((name) => kube.get({ ...DEFINITION, namespace, name })));
       return needed
         .filter((_, index) => found[index] === undefined)
-        .map((name) => `step definition ${namespace}/${name} is not there: apply those that come with it`);
+        .map((name) => `step definition ${namespace}/${name} not found: apply the step definitions that it ships with`);
     },
     shared: () => [],
     plan: () => [],
@@ -66,8 +66,8 @@ export function kubevela(options: { step?: string; stepNamespace?: string }): Pe
 }
 
 /**
- * The whole status with the request to terminate in it, which is what its command line sends: the status of a run that is
- * in its first step is empty, and fields that its schema requires would be missing.
+ * Returns the whole status with the terminate request set, as KubeVela's CLI sends it. A partial patch would lack
+ * required fields, because the status is empty while a run is in its first step.
  */
 const terminated = (status: RunStatus): RunStatus => ({
   finished: false,
@@ -78,9 +78,9 @@ const terminated = (status: RunStatus): RunStatus => ({
   terminated: true,
 });
 
-/** @throws Error for a shape that it has no form for */
+/** @throws Error if the shape cannot be expressed as a WorkflowRun */
 function stepsOf({ shape, name, url }: PlannedRun, type: string): unknown[] {
-  if ((shape.workflows ?? 1) > 1) throw new Error('a WorkflowRun has no workflows inside of a stage');
+  if ((shape.workflows ?? 1) > 1) throw new Error('a WorkflowRun does not support several workflows in a stage');
   const call = (stage: number, action: number) => ({
     name: `s${stage}-a${action}`,
     type,

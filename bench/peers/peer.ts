@@ -1,77 +1,78 @@
 import type { KubeClient, PatchKind } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 
-/** What a run does: stages one after another, in each its workflows at once, in each its HTTP calls one after another. */
+/**
+ * The structure of a run. Stages run in sequence, the workflows of a stage in parallel, and the HTTP calls of a
+ * workflow in sequence.
+ */
 export interface RunShape {
   stages: number;
   /** Workflows of a stage. Default 1. */
   workflows?: number;
   /** HTTP calls of a workflow. */
   actions: number;
-  /** Milliseconds before a call is answered: one number, or two for any between them. */
+  /** The response delay of a call in milliseconds: a fixed value, or a range to pick from at random. */
   delay?: number | readonly [number, number];
 }
 
 /** A run that can be created. Its calls go to `/NAME/STAGE/WORKFLOW/ACTION`. */
 export interface PlannedRun {
-  /** Of its plan too unless `plan` says another: a plan has one run at a time. */
+  /** Also the name of its plan, unless `plan` is set, because a plan has only one run at a time. */
   name: string;
-  /** A plan that has been run before; its calls go by this name. */
+  /** An existing plan to run again. The call paths then use this name. */
   plan?: string;
   namespace: string;
   shape: RunShape;
-  /** Runs of one variant share what `shared` makes. */
+  /** Runs of the same variant share the objects that `shared` returns. */
   variant: number;
-  /** The recorder, without a slash at the end. */
+  /** The recorder's URL, without a trailing slash. */
   url: string;
 }
 
-/** Where a run stands. */
 export type RunPhase = 'running' | 'succeeded' | 'failed' | 'cancelled';
 
-/** A change that is sent to the API server. */
+/** A patch to send to the API server. */
 export interface Change {
   patch: unknown;
   kind: PatchKind;
   subresource?: 'status';
 }
 
-/** By what a controller shows that it has read an object and found it good. */
+/** How a controller reports that it has accepted an object. */
 export interface Acceptance {
-  /** Kind of the objects that are waited for. */
+  /** The kind of the objects to wait for. */
   type: { apiVersion: string; kind: string };
   isAccepted(object: KubeObject): boolean;
 }
 
-/** How one controller is spoken to. Objects in, objects out: all requests are made by the harness. */
+/** The adapter for one controller. It only builds and interprets objects. The harness makes all requests. */
 export interface Peer {
   name: string;
-  /** What it is called in the report. */
+  /** The name shown in the report. */
   title: string;
-  /** What a run is. */
+  /** The kind that represents a run. */
   runType: { apiVersion: string; kind: string };
-  /** What is not there that it needs: one line each, with what to do. */
+  /** Lists missing prerequisites, one line each, with the fix. */
   missing(kube: KubeClient): Promise<string[]>;
   /** Objects that all runs of one shape and variant share. */
   shared(run: PlannedRun): KubeObject[];
-  /** How these show that they were accepted. Absent: nothing has to be waited for. */
+  /** How the shared objects are reported as accepted. If absent, there is nothing to wait for. */
   sharedAccepted?: Acceptance;
   /** Objects that a run needs before it can be created. */
   plan(run: PlannedRun): KubeObject[];
-  /** How a plan shows that it was accepted. Absent: nothing has to be waited for. */
+  /** How a plan is reported as accepted. If absent, there is nothing to wait for. */
   accepted?: Acceptance;
   /** The object whose creation starts the run. */
   run(run: PlannedRun): KubeObject;
   phase(object: KubeObject): RunPhase;
-  /** Why a run ended as it did, as far as it says. */
+  /** Returns the controller's explanation of a run's outcome. */
   explain(object: KubeObject): string;
-  /** Steps of an ended run that are not shown as ended; undefined where it shows none. */
+  /** Counts the steps of a finished run that are not shown as finished. Undefined if the run shows no steps. */
   openSteps(object: KubeObject): number | undefined;
-  /** Asks a run to stop. */
+  /** Builds the patch that cancels a run. */
   cancel(object: KubeObject): Change;
 }
 
-/** Path of a call. */
 export const callPath = (
   run: string,
   stage: number | string,
@@ -85,7 +86,7 @@ export function delayQuery({ delay }: RunShape): string {
   return `?delay=${typeof delay === 'number' ? delay : delay.join('-')}`;
 }
 
-/** Whether the server knows a kind. */
+/** Whether the API server serves a kind. */
 export async function hasKind(kube: KubeClient, apiVersion: string, kind: string): Promise<boolean> {
   return kube.resolve(apiVersion, kind).then(
     () => true,

@@ -1,16 +1,16 @@
-/** What is kept of a measurement. */
+/** The format of benchmark result files. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import type { Figure } from '../lib/figures.js';
 import type { Load, Machine, Versions } from '../lib/machine.js';
 import { median } from '../lib/statistics.js';
 
-/** A figure over all repetitions. */
+/** A figure aggregated over all repetitions. */
 export interface Summary extends Omit<Figure, 'value'> {
   median: number;
   min: number;
   max: number;
-  /** One a repetition, in order. */
+  /** One value per repetition, in order. */
   values: number[];
 }
 
@@ -29,11 +29,11 @@ export interface ScenarioResult {
 export interface Results {
   format: 1;
   startedAt: string;
-  /** Which controller. */
+  /** The measured controller. */
   peer: string;
-  /** `ephemeral`, `durable`, or the server of somebody's own cluster. */
+  /** `ephemeral`, `durable`, or a reference to the user's own cluster. */
   setting: string;
-  /** Environment of bridge and worker that was chosen. */
+  /** The environment variables that were set for the bridge and the worker. */
   env: Record<string, string>;
   versions: Versions;
   machine: Machine;
@@ -42,7 +42,7 @@ export interface Results {
   failures: { scenario: string; why: string }[];
 }
 
-/** Brings the figures of several repetitions together; one that some of them lack has fewer values. */
+/** Aggregates the figures of several repetitions. A figure that some repetitions lack has fewer values. */
 export function summarize(repetitions: readonly (readonly Figure[])[]): Summary[] {
   const byName = new Map<string, { figure: Figure; values: number[] }>();
   for (const figure of repetitions.flat()) {
@@ -59,21 +59,23 @@ export function summarize(repetitions: readonly (readonly Figure[])[]): Summary[
   }));
 }
 
-/** Writes a measurement. */
 export const writeResults = (path: string, results: Results): Promise<void> =>
   writeFile(path, `${JSON.stringify(results, undefined, 2)}\n`);
 
-/** Reads an earlier one. @throws Error that says what is wrong with the file */
+/**
+ * Reads a result file.
+ * @throws Error that explains what is wrong with the file
+ */
 export async function readResults(path: string): Promise<Results> {
   let value: Results;
   try {
     value = JSON.parse(await readFile(path, 'utf8')) as Results;
   } catch (error) {
-    throw new Error(`${path} cannot be compared with: ${errorMessage(error)}`, { cause: error });
+    throw new Error(`cannot read results from ${path}: ${errorMessage(error)}`, { cause: error });
   }
   if (value?.format !== 1 || !Array.isArray(value.scenarios))
     throw new Error(
-      `${path} is no measurement of this program (or of another version): give a file that --out wrote`,
+      `${path} is not a benchmark result file of this version: use a file written by --out`,
     );
   return value;
 }

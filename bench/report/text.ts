@@ -8,15 +8,14 @@ import { judge } from './verdict.js';
 /** A change below this is noise on a shared machine. */
 const NOISE = 0.05;
 
-/** What the report is made with. */
 export interface ReportOptions {
   style: Style;
-  /** Shows every figure, not only those that matter most. */
+  /** Shows every figure, not only the main ones. */
   all: boolean;
   earlier?: Results;
 }
 
-/** A measurement as lines of text. */
+/** Formats the results as lines of text. */
 export function reportLines(results: Results, options: ReportOptions): string[] {
   const { versions, machine } = results;
   const { bold, dim } = options.style;
@@ -60,18 +59,18 @@ function scenarioLines(results: Results, scenario: ScenarioResult, options: Repo
   const header = [
     'figure',
     'median',
-    'least - most',
+    'min - max',
     ...(earlier === undefined ? [] : ['vs earlier']),
     'target',
   ];
   return [
     `${style.bold(scenario.scenario)} ${style.dim(
-      `(${[...sizes, `${scenario.repetitions}x`, `load ${load.before} before, ${load.mean} mean, ${load.max} most`].join(', ')})`,
+      `(${[...sizes, `${scenario.repetitions}x`, `load ${load.before} before, ${load.mean} mean, ${load.max} max`].join(', ')})`,
     )}`,
     ...table(header, rows).map((line) => `  ${line}`),
     ...scenario.notes.map((note) => style.warn(`  ! ${note}`)),
     ...(earlier !== undefined && before !== undefined && !sameSizes(before, scenario)
-      ? [style.warn('  ! the earlier measurement had other sizes')]
+      ? [style.warn('  ! the earlier measurement used different sizes')]
       : []),
   ];
 }
@@ -79,7 +78,7 @@ function scenarioLines(results: Results, scenario: ScenarioResult, options: Repo
 const sameSizes = (one: ScenarioResult, other: ScenarioResult): boolean =>
   Object.keys({ ...one.sizes, ...other.sizes }).every((name) => one.sizes[name] === other.sizes[name]);
 
-/** How a figure stands to the earlier one: `0.82x`. */
+/** Formats a figure relative to the earlier measurement, such as `0.82x`. */
 export function comparison(figure: Summary, before: ScenarioResult | undefined, style: Style): string {
   const earlier = before?.figures.find(({ name }) => name === figure.name);
   if (earlier === undefined) return '';
@@ -91,7 +90,7 @@ export function comparison(figure: Summary, before: ScenarioResult | undefined, 
   return times < 1 === (figure.better === 'lower') ? style.good(text) : style.bad(text);
 }
 
-/** Three digits that matter. */
+/** Formats a value with about three significant digits. */
 export function number(value: number): string {
   if (!Number.isFinite(value)) return '-';
   const size = Math.abs(value);

@@ -2,13 +2,13 @@ import { EXCUSED_FROM } from '../targets.js';
 import type { Target } from '../targets.js';
 import type { Results, ScenarioResult } from './results.js';
 
-/** How a figure stands to its target. */
+/** Whether a figure meets its target. */
 export interface Verdict {
   kind: 'met' | 'missed' | 'excused';
   text: string;
 }
 
-/** Judges a figure; undefined where no target is set for it, or for this size of it. */
+/** Compares a figure with its target. Returns undefined if no target applies to the figure at this size. */
 export function judge(
   targets: readonly Target[],
   results: Pick<Results, 'scenarios' | 'peer'>,
@@ -38,7 +38,7 @@ export function judge(
   return { kind: 'missed', text: `${wanted} missed${told}` };
 }
 
-/** How much of a figure an empty run of the same measurement is, from 0 to 1. */
+/** Returns the share of a figure, from 0 to 1, that an empty run in the same measurement accounts for. */
 function shareOfFloor(
   target: Target,
   results: Pick<Results, 'scenarios'>,

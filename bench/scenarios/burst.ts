@@ -7,7 +7,7 @@ export const burst: Scenario = {
   name: 'burst',
   summary: '5,000 executions of 5,000 plans that share 500 workflows, created at once',
   sizes: {
-    executions: { value: 5000, meaning: 'executions, each of a plan of its own' },
+    executions: { value: 5000, meaning: 'executions, each with its own plan' },
     workflows: { value: 500, meaning: 'workflows that the plans share' },
   },
   fresh: true,

@@ -5,7 +5,7 @@ import { createRun, prepareRuns, watchRuns, whenEnded, within } from '../lib/loa
 import { during } from '../lib/progress.js';
 import type { PlannedRun } from '../peers/peer.js';
 
-/** From the call's arrival to the cancel. */
+/** The delay between the arrival of the call and the cancel request. */
 const UNDER_WAY_MS = 1000;
 
 export const cancel: Scenario = {
@@ -13,7 +13,7 @@ export const cancel: Scenario = {
   summary: 'a run is cancelled 1 s into a call that takes 10 s',
   sizes: {
     runs: { value: 5, meaning: 'runs, one at a time' },
-    'call-ms': { value: 10_000, meaning: 'milliseconds of the call' },
+    'call-ms': { value: 10_000, meaning: 'duration of the call in milliseconds' },
   },
   peers: true,
   async run(bench) {
@@ -67,7 +67,7 @@ export const cancel: Scenario = {
 interface Cancelled {
   ms: number;
   aborted: boolean;
-  /** Cancelled, and no step of it is shown as going on. */
+  /** True if the run is canceled and none of its steps is shown as running. */
   right: boolean;
   calls: number;
 }
@@ -90,7 +90,7 @@ async function cancelOne(
   const ended = whenEnded(bench, watch, run);
   ended.catch(() => undefined);
   await createRun(bench, run);
-  await within(60_000, () => `no call of ${run.name} came`, came);
+  await within(60_000, () => `no call from ${run.name} arrived`, came);
   await sleep(UNDER_WAY_MS);
   const asked = performance.now();
   const object = watch.objects.get(run.name)?.object;
@@ -100,7 +100,7 @@ async function cancelOne(
     kind,
     ...(subresource !== undefined && { subresource }),
   });
-  const seen = await within(60_000 + 3 * delay, () => `${run.name} has not ended`, ended);
+  const seen = await within(60_000 + 3 * delay, () => `${run.name} did not finish`, ended);
   // The caller's connection is closed a moment before or after the status is written.
   await sleep(200);
   const calls = recorder.under(path);

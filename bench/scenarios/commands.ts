@@ -7,7 +7,7 @@ import { during } from '../lib/progress.js';
 
 export const commands: Scenario = {
   name: 'commands',
-  summary: 'commands of the command line from start to end, one after another',
+  summary: 'the duration of CLI commands, run one at a time',
   sizes: {
     times: { value: 15, meaning: 'times that each command is run' },
     executions: { value: 10, meaning: 'executions that "get" lists' },
@@ -19,10 +19,10 @@ export const commands: Scenario = {
     });
     expectSuccess(
       bench,
-      await execute(bench, planned, { parallel: 4, limitMs: 300_000, text: 'runs first' }),
+      await execute(bench, planned, { parallel: 4, limitMs: 300_000, text: 'creating executions' }),
     );
     const [first] = planned;
-    if (first === undefined) throw new Error('there has to be an execution');
+    if (first === undefined) throw new Error('at least one execution is required');
     const cluster = ['--kubeconfig', bench.system.kubeconfig, '-n', first.namespace];
     const shown: Record<string, readonly string[]> = {
       help: ['--help'],

@@ -1,15 +1,15 @@
 import type { Scenario } from '../lib/bench.js';
 import { execute, expectSuccess, prepareRuns, wallSeconds } from '../lib/load.js';
 
-/** The first ones warm caches and compilers. */
+/** The number of unmeasured runs that warm up caches and compilers. */
 const WARM_UP = 5;
 
 export const concurrency: Scenario = {
   name: 'concurrency',
-  summary: '20 runs at once, each one call that takes 2 s',
+  summary: '20 concurrent runs, each with one call that takes 2 s',
   sizes: {
     runs: { value: 20, meaning: 'runs at once' },
-    'call-ms': { value: 2000, meaning: 'milliseconds of a call' },
+    'call-ms': { value: 2000, meaning: 'duration of a call in milliseconds' },
   },
   peers: true,
   async run(bench) {

@@ -19,7 +19,7 @@ const SHAPES = [
   { name: '1x1', stages: 1, actions: 1, share: 1 },
   { name: '3x3', stages: 3, actions: 3, share: 1 / 3 },
 ];
-/** Processes that an empty run uses, by the names that they are given. */
+/** The names of the system's processes that an empty run uses. */
 const ENGINE: ReadonlySet<string> = new Set(['temporal', 'postgres']);
 const WARM_UP = 5;
 const READY_MS = 120_000;
@@ -28,9 +28,9 @@ export const floor: Scenario = {
   name: 'floor',
   summary: 'empty runs: the same workflows and activities in Temporal, no work and no Kubernetes',
   sizes: {
-    runs: { value: 300, meaning: 'runs of 1x1 at once; of 3x3 a third of it; a sixth of each one at a time' },
-    waiting: { value: 20, meaning: 'runs of 1x1 at once whose activity waits' },
-    'wait-ms': { value: 2000, meaning: 'milliseconds that it waits' },
+    runs: { value: 300, meaning: 'concurrent 1x1 runs; a third as many 3x3; a sixth of each run sequentially' },
+    waiting: { value: 20, meaning: 'concurrent 1x1 runs whose activity waits' },
+    'wait-ms': { value: 2000, meaning: 'how long the activity waits, in milliseconds' },
   },
   needs: 'temporal',
   async run(bench) {
@@ -53,7 +53,7 @@ interface Workers {
 
 async function startWorkers(bench: Bench): Promise<Workers> {
   const { temporal } = bench.system;
-  if (temporal === undefined) throw new Error('no Temporal is named');
+  if (temporal === undefined) throw new Error('no Temporal address is configured');
   const folder = await mkdtemp(join(tmpdir(), 'drover-floor-'));
   const bundle = join(folder, 'bundle.js');
   const children: Record<string, ChildProcess> = {};
@@ -79,12 +79,12 @@ async function startWorkers(bench: Bench): Promise<Workers> {
         });
         children[role] = child;
         const ended = once(child, 'exit').then(([code]) => {
-          throw new Error(`the worker of empty runs ended with ${String(code)}`);
+          throw new Error(`the worker for empty runs exited with ${String(code)}`);
         });
         ended.catch(() => undefined);
         await within(
           READY_MS,
-          () => 'the worker of empty runs is not ready',
+          () => 'the worker for empty runs did not become ready',
           Promise.race([once(child, 'message'), ended]),
         );
       }
@@ -146,14 +146,14 @@ async function measureShape(
   ];
 }
 
-/** What scenario `concurrency` does, beneath. */
+/** The empty-run baseline for the `concurrency` scenario. */
 async function measureWaiting(bench: Bench): Promise<Figure> {
   const count = bench.size('waiting');
   const begun = performance.now();
   await startEmpty(
     bench,
     { stages: 1, actions: 1, waitMs: bench.size('wait-ms') },
-    { count, parallel: count, text: `${count} at once that wait` },
+    { count, parallel: count, text: `${count} concurrent waiting runs` },
   );
   return {
     name: 'waiting, all ended after',
@@ -170,14 +170,14 @@ async function cpuOf(pids: Record<string, number>): Promise<Record<string, numbe
   return Object.fromEntries(read.filter((entry): entry is [string, number] => entry[1] !== undefined));
 }
 
-/** Milliseconds of each run from its start to its result. */
+/** Executes empty runs and returns the milliseconds from each start to its result. */
 async function startEmpty(
   bench: Bench,
   { stages, actions, waitMs = 0 }: Omit<FloorInput, 'waitMs'> & { waitMs?: number },
   options: { count: number; parallel: number; text: string },
 ): Promise<number[]> {
   const client = bench.system.temporal?.client;
-  if (client === undefined) throw new Error('no Temporal is named');
+  if (client === undefined) throw new Error('no Temporal address is configured');
   const times: number[] = [];
   const stamp = `floor-${Date.now()}`;
   const input: FloorInput = { stages, actions, waitMs };
@@ -187,7 +187,7 @@ async function startEmpty(
     () =>
       within(
         120_000 + options.count * 5000,
-        () => `only ${times.length} of ${options.count} empty runs have ended`,
+        () => `only ${times.length} of ${options.count} empty runs finished`,
         forAll(
           Array.from({ length: options.count }, (_, index) => index),
           async (index) => {

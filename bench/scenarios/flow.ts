@@ -24,10 +24,10 @@ const SETTLE_MS = 5000;
 
 export const flow: Scenario = {
   name: 'flow',
-  summary: 'operators of the task-flow kit, on a control plane and a Temporal of their own',
+  summary: 'task-flow operators, on their own control plane and Temporal',
   sizes: {
     caches: { value: 500, meaning: 'cache clusters of three members' },
-    seconds: { value: 60, meaning: 'seconds that are measured at rest' },
+    seconds: { value: 60, meaning: 'seconds to measure while idle' },
   },
   async run(bench) {
     const local = await oceanbaseOperator();
@@ -46,8 +46,8 @@ export const flowHour: Scenario = {
   name: 'flow-hour',
   summary: "an hour of flows on a few objects: the length of histories, and the worker's memory",
   sizes: {
-    flows: { value: 1000, meaning: 'flows, evenly over the time' },
-    minutes: { value: 60, meaning: 'the time' },
+    flows: { value: 1000, meaning: 'flows, spread evenly over the duration' },
+    minutes: { value: 60, meaning: 'total duration' },
   },
   once: true,
   run: (bench) =>
@@ -73,7 +73,7 @@ async function onStand(
   }
 }
 
-/** Seconds: of the clock, and of the processor for the operator and for Temporal. */
+/** Measures the wall-clock seconds of `work`, and the CPU seconds of the operator and of Temporal. */
 async function costOf(
   stand: Stand,
   work: () => Promise<unknown>,
@@ -171,7 +171,7 @@ async function measureCaches(space: Space, bench: Bench): Promise<Figure[]> {
   ];
 }
 
-/** Of every run that Temporal has, in events. */
+/** Returns the event count of every workflow run in Temporal. */
 async function historyLengths({ endpoints }: Stand): Promise<number[]> {
   const { client } = await connectTemporal(endpoints);
   const lengths: number[] = [];

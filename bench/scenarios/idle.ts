@@ -4,15 +4,15 @@ import { execute, expectSuccess, prepareRuns } from '../lib/load.js';
 import { measured } from '../lib/measure.js';
 import { during } from '../lib/progress.js';
 
-/** After the last run everything may finish what it put off. */
+/** Time for deferred work to finish after the last run. */
 const CALM_MS = 15_000;
 
 export const idle: Scenario = {
   name: 'idle',
-  summary: 'at rest, with 5,000 finished executions kept',
+  summary: 'idle cost with 5,000 finished executions retained',
   sizes: {
-    executions: { value: 5000, meaning: 'executions that have ended' },
-    seconds: { value: 60, meaning: 'seconds that are measured' },
+    executions: { value: 5000, meaning: 'finished executions' },
+    seconds: { value: 60, meaning: 'seconds to measure' },
   },
   fresh: true,
   once: true,
@@ -32,7 +32,7 @@ export const idle: Scenario = {
         text: `running ${count} executions first`,
       }),
     );
-    const { figures } = await during(bench.progress, 'watching it rest', async () => {
+    const { figures } = await during(bench.progress, 'measuring while idle', async () => {
       await sleep(CALM_MS);
       return measured(
         bench,

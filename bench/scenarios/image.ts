@@ -7,24 +7,24 @@ import { runNode, timeInTurn } from '../lib/command.js';
 import { during } from '../lib/progress.js';
 import { sum } from '../lib/statistics.js';
 
-/** Those that a container starts. The runner is measured by `terraform`. */
+/** The components that run as containers. The `terraform` scenario measures the runner. */
 const PROGRAMS = ['crd-bridge', 'worker', 'drover-server', 'hub-agent', 'gateway'];
 
 export const image: Scenario = {
   name: 'image',
   summary:
-    'what the image holds beside Node.js: its size, and how long each program takes to load from there',
-  sizes: { times: { value: 5, meaning: 'times that each program is started' } },
+    'the size of the image without Node.js, and how long each component takes to load from it',
+  sizes: { times: { value: 5, meaning: 'times that each component is started' } },
   once: true,
   async run(bench) {
     const folder = await mkdtemp(join(tmpdir(), 'drover-bench-image-'));
     try {
       const app = join(folder, 'app');
       const arch = process.arch === 'arm64' ? 'arm64' : 'amd64';
-      await during(bench.progress, 'laying it out', () =>
+      await during(bench.progress, 'laying out the image', () =>
         runNode(packageRoot(), ['dist/scripts/layout.js', '--arch', arch, '--to', app]),
       );
-      const starts = await during(bench.progress, 'starting programs', () =>
+      const starts = await during(bench.progress, 'starting components', () =>
         timeInTurn(
           (args) => runNode(app, args),
           Object.fromEntries(PROGRAMS.map((name) => [name, [`dist/programs/${name}.js`, '--help']])),

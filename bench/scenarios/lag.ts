@@ -9,22 +9,22 @@ import { callPath } from '../peers/peer.js';
 
 export const lag: Scenario = {
   name: 'lag',
-  summary: 'from the answer to an action to its end in status, with 50 live runs',
+  summary: 'the delay from an action\'s response until status shows it finished, with 50 live runs',
   sizes: {
     runs: { value: 50, meaning: 'live runs' },
-    actions: { value: 6, meaning: 'calls of each, one after another' },
-    'call-ms': { value: 5000, meaning: 'milliseconds of a call, give or take two fifths' },
+    actions: { value: 6, meaning: 'sequential calls per run' },
+    'call-ms': { value: 5000, meaning: 'duration of a call in milliseconds, plus or minus 40%' },
   },
   async run(bench) {
     const [count, actions, delay] = [bench.size('runs'), bench.size('actions'), bench.size('call-ms')];
     const spread = Math.round(delay * 0.4);
     const planned = await prepareRuns(bench, {
-      // Calls of one length would end, and be shown, in waves.
+      // Calls of equal duration would finish, and appear in status, in waves.
       shape: { stages: 1, actions, delay: [delay - spread, delay + spread] },
       count,
     });
     const watch = await watchRuns(bench, planned[0]?.namespace ?? '');
-    /** When an action was first seen to have ended, by the path of its call. */
+    /** When each action was first seen as finished, by the path of its call. */
     const visible = new Map<string, number>();
     watch.onChange(({ object, at }) => {
       for (const path of endedPaths(object)) if (!visible.has(path)) visible.set(path, at);
@@ -56,7 +56,7 @@ export const lag: Scenario = {
   },
 };
 
-/** Paths of the calls whose actions an execution shows as ended. */
+/** Returns the call paths of the actions that an execution shows as finished. */
 function endedPaths(object: KubeObject): string[] {
   const { metadata, status } = object as unknown as DRPlanExecution;
   return (status?.stageStatuses ?? []).flatMap((stage, s) =>

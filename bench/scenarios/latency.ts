@@ -9,13 +9,13 @@ const SHAPES = [
   { name: '3x3', stages: 3, actions: 3, share: 0.4 },
   { name: '10x10', stages: 10, actions: 10, share: 0.2 },
 ];
-/** The first ones warm caches and compilers. */
+/** The number of unmeasured runs that warm up caches and compilers. */
 const WARM_UP = 3;
 
 export const latency: Scenario = {
   name: 'latency',
   summary: 'one run at a time: 1x1, 3x3 and 10x10 (stages x actions)',
-  sizes: { runs: { value: 50, meaning: 'runs of 1x1; of 3x3 two fifths and of 10x10 a fifth of it' } },
+  sizes: { runs: { value: 50, meaning: '1x1 runs; 40% as many 3x3 and 20% as many 10x10' } },
   peers: true,
   async run(bench) {
     const figures: Figure[] = [];
