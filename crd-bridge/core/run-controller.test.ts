@@ -18,14 +18,14 @@ const OPEN: RunView = {
 };
 const object: Cacheable = { metadata: { name: 'o', namespace: 'ns', uid: 'u' } };
 
-/** A kind that records its calls, and a Temporal that answers as the test wants. */
+/** A kind that records its calls, and a scripted Temporal. */
 function setup(view: Partial<RunView> = {}) {
   const world = {
     now: 1_000_000,
     calls: [] as string[],
     view: { ...OPEN, ...view },
     run: undefined as RunDescription | undefined,
-    /** The run of the recorded run id, where another one is the newest. */
+    /** The run with the recorded run id, when a different run is the latest. */
     recorded: undefined as RunDescription | undefined,
     unreachable: false,
     stillActing: undefined as number | undefined,
@@ -136,8 +136,8 @@ const running: RunDescription = {
 };
 const recorded = { run: { workflowId: 'id', runId: 'r', firstRunId: 'r', namespaceId: 'here' } };
 
-describe('what keeps an object from being brought forward [F2] [S5.7]', () => {
-  it('is told when it goes on for longer than a second, and is tried again all the same', async () => {
+describe('an error or delay that blocks an object [S5.7]', () => {
+  it('is reported once it has lasted a second, and the reconcile is still retried', async () => {
     const { world, reconcile } = setup();
     world.refusal = new Error('no room on the disk');
     await expect(reconcile()).rejects.toThrow('no room');
@@ -152,7 +152,7 @@ describe('what keeps an object from being brought forward [F2] [S5.7]', () => {
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
-  it('is told of a deletion too', async () => {
+  it('is also reported during a deletion', async () => {
     const { world, reconcile } = setup({ deleting: true, ...recorded });
     world.unreachable = true;
     await expect(reconcile()).rejects.toThrow('unreachable');
@@ -161,7 +161,7 @@ describe('what keeps an object from being brought forward [F2] [S5.7]', () => {
     expect(world.calls.filter((call) => call.startsWith('blocked InternalError'))).toHaveLength(1);
   });
 
-  it('is that others are before it, once it has waited for its turn for four seconds [S5.16]', async () => {
+  it('is reported as WaitingForTurn after four seconds in the start queue [S5.16]', async () => {
     const { world, reconcile, room } = setup();
     room.enter('another', 'ns/another');
     expect(await reconcile()).toEqual({ after: 4_000, calls: [] });
@@ -169,7 +169,7 @@ describe('what keeps an object from being brought forward [F2] [S5.7]', () => {
     const { after, calls } = await reconcile();
     expect(after).toBeUndefined();
     expect(calls).toEqual([expect.stringMatching(/^held WaitingForTurn 1 objects wait/)]);
-    // Its own write brings the object up again, when the number that waits has changed.
+    // The controller's own status write enqueues the object again, after the number of waiters has changed.
     room.enter('third', 'ns/third');
     expect(await reconcile()).toEqual({ after: undefined, calls: [] });
     room.leave('another');
@@ -177,8 +177,8 @@ describe('what keeps an object from being brought forward [F2] [S5.7]', () => {
   });
 });
 
-describe('a run that is looked at', () => {
-  it('is looked at again as soon as its kind says [F0] [S5.50]', async () => {
+describe('a polled run', () => {
+  it('is polled again after the delay that its kind returns [S5.50]', async () => {
     const { world, reconcile } = setup(recorded);
     world.run = running;
     world.again = 11_000;
@@ -190,12 +190,12 @@ describe('a run that is looked at', () => {
 });
 
 describe('an object without a run', () => {
-  it('is prepared, started and recorded, and looked at once more if nothing is heard [S5.2]', async () => {
+  it('is prepared, started and recorded, then checked again if the run reports nothing [S5.2]', async () => {
     const { reconcile } = setup();
     expect(await reconcile()).toEqual({ after: 30_000, calls: ['prepareStart', 'start', 'record'] });
   });
 
-  it('is left to the bridge whose turn it is for two seconds, and for as long as this one has no room [S6.26]', async () => {
+  it('is left to its assigned bridge for two seconds, and for as long as this bridge has no free slot [S6.26]', async () => {
     const { world, reconcile, room } = setup();
     world.isFirst = false;
     expect(await reconcile()).toEqual({ after: 2_000, calls: [] });
@@ -207,7 +207,7 @@ describe('an object without a run', () => {
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
-  it('is left for two seconds to the bridge that has begun its start [S6.26]', async () => {
+  it('is left for two seconds to the bridge that is already starting it [S6.26]', async () => {
     const { world, reconcile } = setup({ goesOn: true });
     world.isFirst = false;
     expect(await reconcile()).toEqual({ after: 2_000, calls: [] });
@@ -215,13 +215,13 @@ describe('an object without a run', () => {
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
-  it('is recorded from a run that an interrupted start has left', async () => {
+  it('adopts a run that an interrupted start left behind', async () => {
     const { world, reconcile } = setup();
     world.run = { ...running, state: 'Completed' };
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'describe', 'record']);
   });
 
-  it('is not given a workflow that the bridge has not started', async () => {
+  it('does not adopt a workflow that the bridge did not start', async () => {
     const { world, reconcile } = setup();
     world.run = { ...running, state: 'Completed' };
     world.isOwn = false;
@@ -231,7 +231,7 @@ describe('an object without a run', () => {
     });
   });
 
-  it('waits, or stays refused', async () => {
+  it('is not started if its kind decides to wait or to reject it', async () => {
     const { world, reconcile } = setup();
     world.decision = { kind: 'wait', ms: 7 };
     expect(await reconcile()).toEqual({ after: 7, calls: ['prepareStart'] });
@@ -239,14 +239,14 @@ describe('an object without a run', () => {
     expect(await reconcile()).toEqual({ after: undefined, calls: ['prepareStart'] });
   });
 
-  it('is cancelled at once, but only when Temporal knows no run of it', async () => {
+  it('is canceled immediately, but only if Temporal has no run for it', async () => {
     const { world, reconcile } = setup({ cancel: { via: 'Annotation' } });
     expect((await reconcile()).calls).toEqual(['describe', 'cancelBeforeStart']);
     world.run = running;
     expect((await reconcile()).calls).toEqual(['describe', 'prepareStart', 'start', 'record']);
   });
 
-  it('waits where too many runs are not taken up yet, is woken when one is, and then is started [S5.16] [S6.13]', async () => {
+  it('waits while too many runs are not yet picked up, and starts when a slot is freed [S5.16] [S6.13]', async () => {
     const { reconcile, room, woken } = setup();
     room.enter('another', 'ns/another');
     expect(await reconcile()).toEqual({ after: 4_000, calls: [] });
@@ -255,7 +255,7 @@ describe('an object without a run', () => {
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
-  it('is cancelled at once while it waits, and waits no more [S5.16] [S6.13]', async () => {
+  it('is canceled immediately while waiting, and leaves the start queue [S5.16] [S6.13]', async () => {
     const { world, reconcile, room, woken } = setup();
     room.enter('another', 'ns/another');
     await reconcile();
@@ -265,7 +265,7 @@ describe('an object without a run', () => {
     expect(woken).toEqual([]);
   });
 
-  it('keeps its place until its run is heard of, shows it, or has ended, and after a start that failed', async () => {
+  it('holds its slot until its run reports, shows progress or ends, and does not stay queued after an error', async () => {
     for (const [view, tells] of [
       [recorded, true],
       [{ ...recorded, spoken: true }, false],
@@ -285,7 +285,7 @@ describe('an object without a run', () => {
     expect(room.waiting).toBe(0);
   });
 
-  it('gives its place back when it is refused or has to wait', async () => {
+  it('releases its slot when it is rejected or has to wait', async () => {
     for (const decision of [{ kind: 'refused' }, { kind: 'wait', ms: 7 }] as const) {
       const { world, reconcile, room } = setup();
       world.decision = decision;
@@ -294,13 +294,13 @@ describe('an object without a run', () => {
     }
   });
 
-  it('is not held up where a run goes on that it belongs to', async () => {
+  it('bypasses the start limiter if it belongs to an ongoing run', async () => {
     const { reconcile, room } = setup({ goesOn: true });
     room.enter('another', 'ns/another');
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
-  it('is neither ended nor let go while another replica may be about to start it, for 15 seconds', async () => {
+  it('is neither ended nor released for 15 seconds while another replica may be starting it', async () => {
     for (const [view, end] of [
       [{ cancel: {} }, ['cancelBeforeStart']],
       [{ deleting: true }, ['beforeRelease neverStarted', 'release']],
@@ -316,8 +316,8 @@ describe('an object without a run', () => {
   });
 });
 
-describe('while another controller may act', () => {
-  it('nothing is begun, ended or let go that has no run of ours [S5.14]', async () => {
+describe('while another controller may be active', () => {
+  it('objects without a Drover run are not started, ended or released [S5.14]', async () => {
     const { world, reconcile } = setup();
     world.mayBegin = false;
     expect(await reconcile()).toEqual({ after: undefined, calls: [] });
@@ -332,7 +332,7 @@ describe('while another controller may act', () => {
     }
   });
 
-  it('a run of ours goes on, and what we hold can be deleted', async () => {
+  it('Drover runs continue, and objects with the Drover finalizer can be deleted', async () => {
     const { world, reconcile } = setup(recorded);
     world.mayBegin = false;
     world.run = running;
@@ -343,16 +343,16 @@ describe('while another controller may act', () => {
   });
 });
 
-it('the finalizer of a predecessor is taken off what has ended [S1.11]', async () => {
+it('removes the finalizer of a previous controller from an ended object [S1.11]', async () => {
   const { reconcile } = setup({ ended: true, inherited: true });
   expect((await reconcile()).calls).toEqual(['disown']);
 });
 
 describe('an object with a run', () => {
-  it('is followed as it was recorded where somebody else has taken its workflow id [F17]', async () => {
+  it('follows the recorded run if a foreign run has taken its workflow id', async () => {
     const { world, reconcile } = setup({ run: { workflowId: 'id', runId: 'r' } });
     world.run = { ...running, runId: 'x', firstRunId: 'x' };
-    // Temporal knows the recorded run no more.
+    // Temporal no longer has the recorded run.
     world.recorded = undefined;
     expect((await reconcile()).calls).toEqual(['describe', 'describe', 'lost']);
     world.recorded = { ...running, state: 'Terminated' };
@@ -360,7 +360,7 @@ describe('an object with a run', () => {
     expect((await reconcile()).calls).toEqual(['describe', 'describe', 'closed']);
   });
 
-  it('is looked at once after a start of the bridge, then only after a minute of silence', async () => {
+  it('is checked once after the bridge starts, then only after a minute without updates', async () => {
     const { world, controller, reconcile } = setup(recorded);
     world.run = running;
     expect(await reconcile()).toEqual({ after: 60_000, calls: ['describe', 'alive'] });
@@ -373,7 +373,7 @@ describe('an object with a run', () => {
     expect((await reconcile()).calls).toEqual(['describe', 'alive']);
   });
 
-  it('is concluded when its run has closed or is lost [S5.15]', async () => {
+  it('is finalized when its run has closed or is lost [S5.15]', async () => {
     const { world, reconcile } = setup(recorded);
     world.run = { ...running, state: 'Terminated' };
     expect((await reconcile()).calls).toEqual(['describe', 'closed']);
@@ -381,7 +381,7 @@ describe('an object with a run', () => {
     expect((await lost.reconcile()).calls).toEqual(['describe', 'lost']);
   });
 
-  it('is looked at again, and not let go, while parts of a closed run still act', async () => {
+  it('is checked again, and not released, while parts of a closed run are still active', async () => {
     const { world, controller, reconcile } = setup(recorded);
     world.run = { ...running, state: 'Terminated' };
     world.stillActing = 2000;
@@ -402,7 +402,7 @@ describe('an object with a run', () => {
     ]);
   });
 
-  it('is left alone while another Temporal is connected than the one it runs in', async () => {
+  it('is left alone while the bridge is connected to a different Temporal', async () => {
     const { reconcile } = setup({ run: { workflowId: 'id', namespaceId: 'elsewhere' }, cancel: {} });
     expect((await reconcile()).calls).toEqual(['mismatch']);
     const deleted = setup({ run: { workflowId: 'id', namespaceId: 'elsewhere' }, deleting: true });
@@ -411,7 +411,7 @@ describe('an object with a run', () => {
     expect((await restored.reconcile()).calls).toEqual(['mismatch']);
   });
 
-  it('is left alone too when the Temporal that does not know it turns out to be a new one at the old address [S5.15]', async () => {
+  it('is left alone if its run is missing because a new Temporal uses the old address [S5.15]', async () => {
     const { world, reconcile } = setup(recorded);
     world.where = { clusterId: 'this', namespaceId: 'new' };
     expect((await reconcile()).calls).toEqual(['describe', 'mismatch']);
@@ -420,7 +420,7 @@ describe('an object with a run', () => {
     expect((await deleted.reconcile()).calls).toEqual(['describe', 'mismatch']);
   });
 
-  it('ends when a person says that its Temporal will not come back, and only where another is connected [S5.61]', async () => {
+  it('ends when a user declares its Temporal lost, but only if a different one is connected [S5.61]', async () => {
     const isTemporalLost = true;
     const cancel = { via: 'Annotation' as const };
     const elsewhere = {
@@ -438,7 +438,7 @@ describe('an object with a run', () => {
     expect((await here.reconcile()).calls).toEqual(['signal Annotation', 'describe', 'alive']);
   });
 
-  it('is told of a cancel once, and not when the run knows already', async () => {
+  it('signals a cancellation once, and not if the run already knows of it', async () => {
     const { world, controller, reconcile } = setup({ ...recorded, cancel: { via: 'Annotation' } });
     world.run = running;
     expect((await reconcile()).calls).toEqual(['signal Annotation', 'describe', 'alive']);
@@ -448,19 +448,19 @@ describe('an object with a run', () => {
     expect((await reconcile()).calls).toEqual(['describe', 'alive']);
   });
 
-  it('is ended once, without being asked, where that is what is wanted, and then concluded [S5.59]', async () => {
+  it('is terminated once on request, without a cancel signal, and then finalized [S5.59]', async () => {
     const { world, reconcile } = setup(recorded);
     world.run = running;
     await reconcile();
     world.view = { ...world.view, cancel: {}, terminate: { reason: 'why' } };
     expect((await reconcile()).calls).toEqual(['terminate why', 'describe', 'closed']);
-    // Somebody has reset it, to let it go on.
+    // A user resets the workflow to resume it.
     world.run = running;
     world.now += 60_000;
     expect((await reconcile()).calls).toEqual(['describe', 'alive']);
   });
 
-  it('is ended so too while it is being deleted, and let go', async () => {
+  it('is also terminated on request during deletion, and then released', async () => {
     const { world, reconcile } = setup({ ...recorded, deleting: true, terminate: { reason: 'why' } });
     world.run = running;
     world.stillActing = 2000;
@@ -469,7 +469,7 @@ describe('an object with a run', () => {
     expect((await reconcile()).calls).toEqual(['describe', 'closed', 'beforeRelease ended', 'release']);
   });
 
-  it('is looked at when the cancel finds the run closed', async () => {
+  it('is checked when the cancel signal finds the run closed', async () => {
     const { world, reconcile } = setup(recorded);
     world.run = running;
     await reconcile();
@@ -478,7 +478,7 @@ describe('an object with a run', () => {
     expect((await reconcile()).calls).toEqual(['signal undefined', 'describe', 'closed']);
   });
 
-  it('is told of each message once', async () => {
+  it('delivers each message once', async () => {
     const { world, controller } = setup({ run: { workflowId: 'id' } });
     world.run = running;
     const delivery = (id: string): Delivery => ({
@@ -499,14 +499,14 @@ describe('an object with a run', () => {
     ]);
   });
 
-  it('costs nothing once it has ended', async () => {
+  it('causes no calls once it has ended', async () => {
     const { reconcile } = setup({ ...recorded, ended: true });
     expect(await reconcile()).toEqual({ after: undefined, calls: [] });
   });
 });
 
 describe('a deletion', () => {
-  it('cancels the run once and waits for its end', async () => {
+  it('cancels the run once and waits for it to end', async () => {
     const { world, reconcile } = setup({ ...recorded, deleting: true });
     world.run = running;
     expect(await reconcile()).toEqual({ after: 2000, calls: ['describe', 'signal Delete'] });
@@ -515,7 +515,7 @@ describe('a deletion', () => {
     expect((await reconcile()).calls).toEqual(['beforeRelease ended', 'release']);
   });
 
-  it('lets go after two minutes of an accepted cancel, never before [S5.35]', async () => {
+  it('releases the object two minutes after an accepted cancellation, and no sooner [S5.35]', async () => {
     const { world, reconcile } = setup({ ...recorded, deleting: true });
     world.run = running;
     await reconcile();
@@ -525,7 +525,7 @@ describe('a deletion', () => {
     expect((await reconcile()).calls).toEqual(['describe', 'beforeRelease late', 'release']);
   });
 
-  it('waits for a Temporal that does not answer, unless a person releases it [S5.36]', async () => {
+  it('waits for an unreachable Temporal unless a user forces the release [S5.36]', async () => {
     const { world, reconcile } = setup({ ...recorded, deleting: true });
     world.unreachable = true;
     await expect(reconcile()).rejects.toThrow('unreachable');
@@ -536,7 +536,7 @@ describe('a deletion', () => {
     expect((await reconcile()).calls).toEqual(['beforeRelease forced', 'release']);
   });
 
-  it('of what never started, was lost, or has closed, lets go at once', async () => {
+  it('releases the object immediately if its run never started, is lost or has closed', async () => {
     expect((await setup({ deleting: true }).reconcile()).calls).toEqual([
       'describe',
       'beforeRelease neverStarted',
@@ -557,7 +557,7 @@ describe('a deletion', () => {
     ]);
   });
 
-  it('of what has ended waits while somebody needs it, unless a person releases it', async () => {
+  it('waits while an ended object is still in use, unless a user forces the release', async () => {
     const needed = { reason: 'InUse', message: 'another needs it' };
     const { world, reconcile } = setup({ ...recorded, ended: true, deleting: true, needed });
     expect(await reconcile()).toEqual({ after: 2000, calls: ['blocked InUse another needs it'] });
@@ -567,7 +567,7 @@ describe('a deletion', () => {
     expect((await free.reconcile()).calls).toEqual(['beforeRelease ended', 'release']);
   });
 
-  it('only takes old finalizers away where ours is not there [S1.11]', async () => {
+  it('only removes legacy finalizers if the Drover finalizer is absent [S1.11]', async () => {
     const { reconcile } = setup({ deleting: true, held: false });
     expect((await reconcile()).calls).toEqual(['release']);
   });

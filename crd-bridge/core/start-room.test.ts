@@ -19,8 +19,8 @@ const setup = (places: number, quiet = 0) => {
   return { room, woken };
 };
 
-describe('a start room', () => {
-  it('gives places in the order of asking, each once [S5.16]', () => {
+describe('the start limiter', () => {
+  it('grants each slot once, in request order [S5.16]', () => {
     const { room, woken } = setup(2);
     expect(['a', 'b', 'c', 'd', 'c'].map((uid) => room.enter(uid, `ns/${uid}`))).toEqual([
       true,
@@ -34,7 +34,7 @@ describe('a start room', () => {
     room.leave('b');
     expect(woken).toEqual(['ns/c']);
     expect(room.enter('c', 'ns/c')).toBe(true);
-    // The place is taken already: nobody who comes meanwhile gets it.
+    // The freed slot is already reassigned, so a new arrival does not get it.
     expect(room.enter('e', 'ns/e')).toBe(false);
     room.leave('a');
     room.leave('c');
@@ -42,7 +42,7 @@ describe('a start room', () => {
     expect(room.waiting).toBe(0);
   });
 
-  it('divides its places among the bridges that there are now [S6.26]', () => {
+  it('divides its slots among the current bridges [S6.26]', () => {
     let bridges = 2;
     const room = createStartRoom({
       places: 4,
@@ -56,7 +56,7 @@ describe('a start room', () => {
     expect(room.waiting).toBe(0);
   });
 
-  it('forgets who does not wait any more', () => {
+  it('drops objects that are no longer waiting', () => {
     const { room, woken } = setup(1);
     for (const uid of ['a', 'b', 'c', 'd']) room.enter(uid, uid);
     room.giveUp('b');
@@ -65,7 +65,7 @@ describe('a start room', () => {
     expect(woken).toEqual(['d']);
   });
 
-  /** Takes every place that is free. */
+  /** Returns a function that takes every free slot. */
   function filler(room: ReturnType<typeof createStartRoom>): () => string[] {
     let count = 0;
     return () => {
@@ -81,7 +81,7 @@ describe('a start room', () => {
     };
   }
 
-  it('has more places the more promptly runs are taken up, and fewer when they are late', () => {
+  it('adds slots when runs are picked up promptly, and removes slots when they are late', () => {
     const { room } = setup(160);
     const fill = filler(room);
     const takeUp = (uids: readonly string[]): void => {
@@ -110,7 +110,7 @@ describe('a start room', () => {
     expect(fill()).toHaveLength(40);
   });
 
-  it('calls no run late for what it is quiet about', () => {
+  it('does not count the quiet period of a run as lateness', () => {
     const { room } = setup(100, 5000);
     const fill = filler(room);
     const first = fill();
@@ -119,7 +119,7 @@ describe('a start room', () => {
     expect(fill()).toHaveLength(80);
   });
 
-  it('takes a place back from a run that nobody takes up', () => {
+  it('reclaims the slot of a run that is never picked up', () => {
     const { room, woken } = setup(1);
     room.enter('a', 'a');
     room.enter('b', 'b');

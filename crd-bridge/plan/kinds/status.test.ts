@@ -16,7 +16,7 @@ const plan = (status?: DRPlanStatus): DRPlan => ({
 });
 
 describe('a plan', () => {
-  it('is Ready or Invalid, and says why [S1.10]', () => {
+  it('is Ready or Invalid, with the reason in its condition [S1.10]', () => {
     expect(planStatus(plan(), [], at)).toMatchObject({ phase: 'Ready', observedGeneration: 3 });
     const invalid = planStatus(plan(), [warning, error], at);
     expect(invalid.phase).toBe('Invalid');
@@ -31,7 +31,7 @@ describe('a plan', () => {
     });
   });
 
-  it('that is Executed stays so through Invalid and edits, also one from the original controller', () => {
+  it('stays Executed across edits and an Invalid phase, including a status from bcs-drplan-controller', () => {
     const executed: DRPlanStatus = { phase: 'Executed', lastExecutionRef: 'e', lastExecutionTime: at };
     const invalid = planStatus(plan(executed), [error], at);
     expect(invalid.phase).toBe('Invalid');
@@ -39,7 +39,7 @@ describe('a plan', () => {
     expect(planStatus(plan(executed), [], at).phase).toBe('Executed');
   });
 
-  it('keeps lock and history, and is the same status when checked again', () => {
+  it('keeps its lock and history, and gets the same status when validated again', () => {
     const status: DRPlanStatus = {
       phase: 'Ready',
       currentExecution: { name: 'e', uid: 'u' },
@@ -63,6 +63,6 @@ it.each<unknown>([
   'x',
   { stages: [null] },
   { stages: [{ workflows: [null, { workflowRef: null }, { workflowRef: { name: 1 } }] }] },
-])('a plan with the spec %j refers to nothing', (spec) => {
+])('a plan with the spec %j has no references', (spec) => {
   expect(references({ metadata: { name: 'p' }, spec } as never)).toEqual([]);
 });

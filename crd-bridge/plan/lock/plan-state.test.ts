@@ -28,17 +28,17 @@ function lock(status: DRPlanStatus | undefined, who: ExecutionIdentity): DRPlanS
 }
 
 describe('the lock', () => {
-  it('is held by one, taken again by the same, and refused to others', () => {
+  it('has one holder, can be reacquired by that holder, and is denied to others', () => {
     const held = lock({ phase: 'Ready' }, execution('1'));
     expect(held.currentExecution).toMatchObject({ name: 'run-1', uid: '1' });
     expect(held.executionHistory).toMatchObject([{ uid: '1', phase: 'Running' }]);
     expect(takeLock(held, execution('1'), at)).toEqual(held);
     expect(takeLock(held, execution('2'), at)).toBeUndefined();
-    // Same name, another object.
+    // Same name, different object.
     expect(takeLock(held, { ...execution('2'), name: 'run-1' }, at)).toBeUndefined();
   });
 
-  it('is freed by its holder only [S5.4] [S5.21]', () => {
+  it('is released only by its holder [S5.4] [S5.21]', () => {
     const held = lock({ phase: 'Ready' }, execution('1'));
     expect(endOnPlan(held, execution('2'), end('Succeeded'))).toEqual(held);
     expect(freeLock(held, '2')).toEqual(held);
@@ -47,8 +47,8 @@ describe('the lock', () => {
   });
 });
 
-describe('the end on a plan', () => {
-  it('makes it Executed, and Ready again by a revert; failure and cancel leave the phase [S1.17]', () => {
+describe('recording the end of an execution on its plan', () => {
+  it('sets Executed on success and Ready after a revert; a failure or cancellation keeps the phase [S1.17]', () => {
     let status = endOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
     expect(status).toMatchObject({ phase: 'Executed', lastExecutionRef: 'run-1', lastExecutionTime: at });
     status = endOnPlan(lock(status, execution('2', 'Revert')), execution('2', 'Revert'), end('Failed'));
@@ -58,7 +58,7 @@ describe('the end on a plan', () => {
     expect(wasExecuted(status)).toBe(false);
   });
 
-  it('stays Executed when another run than the newest successful one is reverted', () => {
+  it('keeps Executed when the reverted run is not the latest successful one', () => {
     const run = (before: DRPlanStatus | undefined, who: ExecutionIdentity, phase: 'Succeeded' | 'Failed') =>
       endOnPlan(lock(before, who), who, end(phase));
     const first = run({ phase: 'Ready' }, execution('1'), 'Succeeded');
@@ -68,7 +68,7 @@ describe('the end on a plan', () => {
     const undone = run(failed, execution('3', 'Revert', '2'), 'Succeeded');
     expect(undone).toMatchObject({ phase: 'Executed', executedBy: { uid: '1' } });
     expect(wasExecuted(undone)).toBe(true);
-    // However many rows have gone by.
+    // This holds even after the first run has dropped out of the history.
     let many = undone;
     for (let n = 10; n < 25; n += 1) many = run(many, execution(String(n), 'Revert', '2'), 'Failed');
     const back = run(many, execution('30', 'Revert', '1'), 'Succeeded');
@@ -77,7 +77,7 @@ describe('the end on a plan', () => {
     expect(back.executionHistory?.[0]).toMatchObject({ uid: '30', revertOf: '1' });
   });
 
-  it('is Ready again after a deletion, and Executed by what was there before when that is reverted [S1.19]', () => {
+  it('sets Ready after a Delete run, and restores the previous executedBy when that run is reverted [S1.19]', () => {
     const run = (before: DRPlanStatus | undefined, who: ExecutionIdentity) =>
       endOnPlan(lock(before, who), who, end('Succeeded'));
     const installed = run({ phase: 'Ready' }, { ...execution('1'), mode: 'Install' });
@@ -93,20 +93,20 @@ describe('the end on a plan', () => {
     expect(run(restored, execution('5', 'Revert', '2')).phase).toBe('Ready');
   });
 
-  it('knows the target from its row when only its name is left', () => {
+  it('takes the revert target from the history row when only its name is known', () => {
     const first = endOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
     const locked = lock(first, execution('2', 'Revert', '1'));
     const nameOnly = { ...execution('2', 'Revert'), target: { name: 'another' } };
     expect(endOnPlan(locked, nameOnly, end('Succeeded')).phase).toBe('Ready');
   });
 
-  it('is remembered through Invalid', () => {
+  it('remembers the execution while the plan is Invalid', () => {
     const status = endOnPlan(lock({ phase: 'Invalid' }, execution('1')), execution('1'), end('Succeeded'));
     expect(status.phase).toBe('Invalid');
     expect(wasExecuted(status)).toBe(true);
   });
 
-  it('is read from statuses of the original controller', () => {
+  it('is recognized in statuses written by bcs-drplan-controller', () => {
     expect(wasExecuted({ phase: 'Executed' })).toBe(true);
     const row = { name: 'a', operationType: 'Execute', phase: 'Succeeded' };
     expect(wasExecuted({ phase: 'Invalid', executionHistory: [{ ...row, phase: 'Failed' }, row] })).toBe(
@@ -118,7 +118,7 @@ describe('the end on a plan', () => {
     expect(wasExecuted(undefined)).toBe(false);
   });
 
-  it('seen again, or late, never changes what a newer execution wrote [S5.24]', () => {
+  it('never overwrites a newer execution when it is repeated or late [S5.24]', () => {
     const first = endOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
     const second = lock(first, execution('2', 'Revert'));
     expect(endOnPlan(second, execution('1'), end('Succeeded'))).toEqual(second);
@@ -126,7 +126,7 @@ describe('the end on a plan', () => {
     expect(endOnPlan(third, execution('1'), end('Succeeded'))).toEqual(third);
   });
 
-  it('still closes its row when the lock was taken away meanwhile', () => {
+  it('still closes the history row if the lock was released in the meantime', () => {
     const swept = freeLock(lock({ phase: 'Ready' }, execution('1')), '1');
     const status = endOnPlan(swept, execution('1'), end('Cancelled'));
     expect(status.executionHistory).toMatchObject([{ uid: '1', phase: 'Cancelled' }]);
@@ -134,7 +134,7 @@ describe('the end on a plan', () => {
   });
 });
 
-describe('what the original controller has left on a plan', () => {
+describe('state that bcs-drplan-controller left on a plan', () => {
   const row = { name: 'run-1', namespace: 'ns', operationType: 'Execute', startTime: at };
   const held = (phase: string): DRPlanStatus => ({
     phase: 'Ready',
@@ -142,7 +142,7 @@ describe('what the original controller has left on a plan', () => {
     executionHistory: [{ ...row, phase }],
   });
 
-  it('is taken off with an abandoned execution: the lock, and its open row [S5.14]', () => {
+  it('loses the lock and has its open row closed when the execution is abandoned [S5.14]', () => {
     expect(abandonOnPlan(held('Running'), execution('1'), end('Failed'))).toEqual({
       phase: 'Ready',
       executionHistory: [{ ...row, uid: '1', phase: 'Failed', completionTime: at }],
@@ -152,7 +152,7 @@ describe('what the original controller has left on a plan', () => {
     expect(abandonOnPlan(taken, execution('1'), end('Failed'))?.currentExecution?.uid).toBe('2');
   });
 
-  it('keeps one row of an execution that it has ended, without a uid, and we free', () => {
+  it('keeps a single row, matched without a uid, when Drover releases an ended execution', () => {
     for (const phase of ['Running', 'Succeeded']) {
       expect(endOnPlan(held(phase), execution('1'), end('Succeeded'))).toMatchObject({
         phase: 'Executed',
@@ -161,7 +161,7 @@ describe('what the original controller has left on a plan', () => {
     }
   });
 
-  it('is freed with its row where the execution is gone', () => {
+  it('has its lock released and its row closed if the execution is gone', () => {
     const over = { kind: 'over', why: 'gone' } as const;
     const freed = releaseHolder(held('Running'), { name: 'run-1', namespace: 'ns' }, over);
     expect(freed.currentExecution).toBeUndefined();
@@ -172,7 +172,7 @@ describe('what the original controller has left on a plan', () => {
 describe('history', () => {
   const row = (uid: string, phase: string) => ({ name: `run-${uid}`, uid, operationType: 'Execute', phase });
 
-  it('keeps ten rows, newest first, one per uid, and never opens one again [S5.23]', () => {
+  it('keeps ten rows, newest first, one per uid, and never reopens one [S5.23]', () => {
     fc.assert(
       fc.property(
         fc.array(
@@ -200,7 +200,7 @@ describe('history', () => {
     );
   });
 
-  it('tells two executions of one name apart, and keeps a row that the original wrote without uid [S5.23]', () => {
+  it('distinguishes executions with the same name, and keeps bcs-drplan-controller rows that have no uid [S5.23]', () => {
     const old = { name: 'run', operationType: 'Execute', phase: 'Succeeded' };
     const rows = recordRow(recordRow([old], { ...row('1', 'Running'), name: 'run' }), {
       ...row('2', 'Running'),

@@ -13,7 +13,7 @@ const closed: RunDescription = {
   closeTime: new Date(0),
 };
 
-/** A run of two stages, of which the second still runs. */
+/** A closed run with two stages, the second of which is still running. */
 function setup() {
   const terminated: string[] = [];
   let state: RunDescription['state'] = 'Running';
@@ -44,7 +44,7 @@ function setup() {
   return { deps, terminated };
 }
 
-it('a stage that is left holds the plan, and is ended only by who is to act [S5.59]', async () => {
+it('a leftover stage holds the plan, and is terminated only when the caller asks for it [S5.59]', async () => {
   const { deps, terminated } = setup();
   expect(await remainsOf(deps, closed, false)).toContain('id/s1');
   expect(terminated).toEqual([]);
@@ -53,7 +53,7 @@ it('a stage that is left holds the plan, and is ended only by who is to act [S5.
   expect(await remainsOf(deps, closed, false)).toBeUndefined();
 });
 
-it('a run that has completed by itself, or was forgotten, has left nothing', async () => {
+it('a run that completed normally, or that Temporal no longer has, leaves nothing behind', async () => {
   const { deps } = setup();
   expect(await remainsOf(deps, { ...closed, state: 'Completed' }, true)).toBeUndefined();
   const forgotten = { ...deps, runs: { ...deps.runs, input: () => Promise.resolve(undefined) } };

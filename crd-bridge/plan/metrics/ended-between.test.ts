@@ -33,8 +33,8 @@ const over = (phase: string, status: DRPlanExecutionStatus): DRPlanExecutionStat
   completionTime: END,
 });
 
-describe('what has ended between two states', () => {
-  it('is each action and stage once, with its time', () => {
+describe('completions between two statuses', () => {
+  it('include each action and stage once, with its duration', () => {
     const before = running(stage('Running', action('Succeeded'), action('Running')));
     const after = running(stage('Succeeded', action('Succeeded'), action('Failed')));
     expect(endedBetween(before, after)).toEqual({
@@ -44,7 +44,7 @@ describe('what has ended between two states', () => {
     expect(endedBetween(after, after)).toEqual(NOTHING);
   });
 
-  it('is the run, with what ended together with it', () => {
+  it('include the run and everything that ended with it', () => {
     const before = running(stage('Running', action('Running')));
     expect(endedBetween(before, over('Failed', running(stage('Failed', action('Failed')))))).toEqual({
       run: { phase: 'Failed', seconds: 2.5 },
@@ -54,13 +54,13 @@ describe('what has ended between two states', () => {
     expect(endedBetween(over('Failed', before), over('Failed', before))).toEqual(NOTHING);
   });
 
-  it('is an action once more where a person has it tried again', () => {
+  it('include an action again when a user retries it', () => {
     const first = running(stage('Running', action('Failed', { round: 0 })));
     const second = running(stage('Running', action('Succeeded', { round: 1 })));
     expect(endedBetween(first, second).actions).toEqual([{ type: 'HTTP', phase: 'Succeeded', seconds: 2.5 }]);
   });
 
-  it('tells a run from an execution that never had one, and knows no time of what never began', () => {
+  it('distinguish an execution that never had a run, and omit the duration of what never started', () => {
     expect(endedBetween(undefined, { phase: 'Failed', completionTime: END })).toEqual({
       ...NOTHING,
       run: { phase: 'NotStarted' },
@@ -73,7 +73,7 @@ describe('what has ended between two states', () => {
     ]);
   });
 
-  it('calls a cancelled run by one name', () => {
+  it('use one spelling for the phase of a canceled run', () => {
     expect(endedBetween(running(), over('Canceled', running())).run?.phase).toBe('Cancelled');
   });
 });

@@ -37,7 +37,6 @@ const acting = (...types: string[]): DRPlanExecutionStatus => ({
   ],
 });
 
-/** A cache that a test fills. */
 function cacheOf<T extends CachedExecution | DRPlan>() {
   const objects = new Map<string, T>();
   const handlers: ((change: Change<T>) => void)[] = [];
@@ -76,8 +75,8 @@ const plan = (name: string, holder?: string): DRPlan => ({
   },
 });
 
-describe('what is told of executions and plans', () => {
-  it('is how those stand that are not over; who waits for a person is not stalled', async () => {
+describe('execution and plan metrics', () => {
+  it('count unfinished executions by phase, and do not count those waiting for a user as stalled', async () => {
     const registry = new Registry();
     const [executions, plans] = [cacheOf<CachedExecution>(), cacheOf<DRPlan>()];
     createPlanMetrics(registry).watch({ executions: executions.informer, plans: plans.informer });
@@ -117,7 +116,7 @@ describe('what is told of executions and plans', () => {
     expect(await lines(registry, 'drover_bridge_runs_stalled')).toEqual([]);
   });
 
-  it('is who holds a plan', () => {
+  it('count plans by phase and by lock holder', () => {
     const executions = cacheOf<CachedExecution>();
     executions.set(execution('live', run()));
     executions.set(execution('over', { phase: 'Failed' }));
@@ -138,7 +137,7 @@ describe('what is told of executions and plans', () => {
   });
 });
 
-it('counts the end that a written status shows, and none for a write that did not take place', async () => {
+it('counts a completion when its status is written, and not when the write is skipped', async () => {
   const registry = new Registry();
   const before = execution('e', run(acting('HTTP')));
   const ended: DRPlanExecutionStatus = {

@@ -11,7 +11,7 @@ const AT = { stage: 0, workflow: 0, action: 0 };
 const TARGET = { name: 'run', uid: 'run-uid' };
 const REVERT = { name: 'revert', uid: 'revert-uid' };
 
-/** Names under which the executions of a round are looked for. */
+/** Returns the name and idempotency key of the nested execution for a round. */
 function named(run: { name: string; uid: string }, direction: 'forward' | 'undo', round: number) {
   const key = idempotencyKey({ uid: run.uid, at: AT, direction, round });
   return { name: nestedExecutionName({ executionName: run.name, actionName: 'sub', key }), key };
@@ -56,7 +56,7 @@ const DONE: Partial<DRPlanExecutionStatus> = {
   ],
 };
 
-/** Looks once, in a world where these executions are. */
+/** Polls the undo once, in a cluster that holds the given executions. */
 async function look(
   there: DRPlanExecution[],
   {
@@ -95,7 +95,7 @@ const own = (status: Partial<DRPlanExecutionStatus>): DRPlanExecution => executi
 const recorded = (name: string) => ({ outputs: { planExecutionRef: { name } } }) as never;
 
 describe('the undo of a nested plan', () => {
-  it('makes a Revert of what the target has made, in the manner of the whole, and waits for it', async () => {
+  it('creates a Revert of the nested execution of the target, in the run mode of the parent, and waits for it', async () => {
     const { state, did } = await look([child]);
     expect(did).toEqual([`create Revert of ${child.metadata.name} by Emergency`]);
     expect(state).toMatchObject({ kind: 'waiting', ref: { name: named(REVERT, 'undo', 0).name } });
@@ -105,7 +105,7 @@ describe('the undo of a nested plan', () => {
     });
   });
 
-  it('has succeeded with its Revert', async () => {
+  it('succeeds when its Revert succeeds', async () => {
     const revert = own({ phase: 'Succeeded' });
     expect((await look([child, revert])).state).toMatchObject({
       kind: 'ended',
@@ -113,7 +113,7 @@ describe('the undo of a nested plan', () => {
     });
   });
 
-  it('ends what still runs before it undoes it, by force where that is asked for', async () => {
+  it('cancels a running execution before undoing it, by force if requested', async () => {
     const running = execution(TARGET, 'forward', { ...DONE, phase: 'Running' });
     expect(await look([running])).toMatchObject({
       state: { kind: 'waiting' },
@@ -124,7 +124,7 @@ describe('the undo of a nested plan', () => {
     ]);
   });
 
-  it('says that part of it was not undone, and which', async () => {
+  it('reports which parts were not undone', async () => {
     const conditions = [
       { type: 'FullyReverted', status: 'False', reason: 'Left', message: 'not undone: 0/0/1' },
     ];
@@ -134,13 +134,13 @@ describe('the undo of a nested plan', () => {
     expect(JSON.stringify(state)).toContain('not undone: 0/0/1');
   });
 
-  it('fails with its Revert, and says why and where to look', async () => {
+  it('fails when its Revert fails, and reports the cause and where to find details', async () => {
     const { state } = await look([child, own({ phase: 'Failed', reason: 'UndoFailed', message: 'no way' })]);
     expect(state).toMatchObject({ outcome: { phase: 'Failed', reason: 'UndoFailed', effect: 'Unknown' } });
     expect(JSON.stringify(state)).toMatch(/ended Failed: UndoFailed: no way; see: drover describe/);
   });
 
-  it('takes what somebody else has undone for undone', async () => {
+  it('treats an execution that was reverted separately as already undone', async () => {
     const by = execution(TARGET, 'forward', { ...DONE, revertedBy: { name: 'theirs', uid: 'x' } });
     const already = { kind: 'ended', outcome: { phase: 'Skipped', reason: 'AlreadyUndone' } };
     expect(await look([by])).toMatchObject({ state: already, did: [] });
@@ -148,25 +148,25 @@ describe('the undo of a nested plan', () => {
     expect((await look([child, raced])).state).toMatchObject(already);
   });
 
-  it('does nothing where nothing was done', async () => {
+  it('does nothing if there is nothing to undo', async () => {
     const nothing = { kind: 'ended', outcome: { phase: 'Skipped', reason: 'NothingToUndo' } };
     expect(await look([])).toMatchObject({ state: nothing, did: [] });
     const idle = execution(TARGET, 'forward', { phase: 'Failed', stageStatuses: [] });
     expect(await look([idle])).toMatchObject({ state: nothing, did: [] });
     const raced = own({ phase: 'Failed', reason: 'NothingToUndo' });
     expect((await look([child, raced])).state).toMatchObject(nothing);
-    // What was undone by an earlier rollback of its own does not count.
+    // Actions that the execution's own rollback already undid do not count.
     const undone = execution(TARGET, 'forward', { ...DONE, phase: 'Failed', undone: ['0/0/0'] });
     expect(await look([undone])).toMatchObject({ state: nothing, did: [] });
   });
 
-  it('says so when the execution is not there any more', async () => {
+  it('reports that the execution no longer exists', async () => {
     const gone = { kind: 'ended', outcome: { phase: 'Skipped', reason: 'ExecutionGone' } };
     expect((await look([], { forward: recorded(child.metadata.name) })).state).toMatchObject(gone);
     expect((await look([], { forward: { effect: 'Done' } as never })).state).toMatchObject(gone);
   });
 
-  it('undoes every round, the newest first, and one that nobody had recorded yet', async () => {
+  it('undoes every round, newest first, including one that was not yet recorded', async () => {
     const [first, second] = [0, 1].map((round) => execution(TARGET, 'forward', DONE, { round }));
     if (first === undefined || second === undefined) throw new Error('no rounds');
     expect((await look([first, second])).did).toEqual([
@@ -182,7 +182,7 @@ describe('the undo of a nested plan', () => {
     expect(JSON.stringify(both.state)).toContain(first.metadata.name);
   });
 
-  it('leaves alone what has the name but was made by somebody else', async () => {
+  it('ignores an execution that has the expected name but a different owner', async () => {
     const theirs = execution(TARGET, 'forward', DONE, { owner: 'other' });
     expect(await look([theirs])).toMatchObject({
       state: { outcome: { phase: 'Skipped', reason: 'NothingToUndo' } },
@@ -195,7 +195,7 @@ describe('the undo of a nested plan', () => {
     });
   });
 
-  it('that is to stop makes nothing new, and cancels its Revert', async () => {
+  it('creates nothing new when stopped, and cancels its Revert', async () => {
     expect(await look([child], { stop: true })).toMatchObject({
       state: { outcome: { phase: 'Failed', reason: 'Cancelled' } },
       did: [],

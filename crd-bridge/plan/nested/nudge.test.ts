@@ -23,7 +23,7 @@ function execution(phase: string, more: { completionTime?: string; nested?: bool
   };
 }
 
-/** Workflows that are asked to look because of a change. */
+/** Returns the ids of the workflows that receive a refresh signal for a change. */
 async function told(change: Change<CachedExecution>, open: 's' | 'r' = 's'): Promise<string[]> {
   const seen: string[] = [];
   const runs: Pick<Runs, 'look'> = {
@@ -40,7 +40,7 @@ async function told(change: Change<CachedExecution>, open: 's' | 'r' = 's'): Pro
 const STAGE = 'dr/c/ns/outer/12345678/s3';
 const now = new Date().toISOString();
 
-it('tells the stage of the action, or its rollback', async () => {
+it('signals the stage of the parent action, or its rollback', async () => {
   const change: Change<CachedExecution> = {
     kind: 'set',
     object: execution('Succeeded'),
@@ -51,7 +51,7 @@ it('tells the stage of the action, or its rollback', async () => {
   expect(await told({ kind: 'gone', object: execution('Running') })).toEqual([STAGE]);
 });
 
-it('tells after a start what ended lately, and nothing that is no news', async () => {
+it('signals recently ended executions after a restart, and ignores irrelevant changes', async () => {
   expect(await told({ kind: 'set', object: execution('Failed', { completionTime: now }) })).toEqual([STAGE]);
   const old = new Date(0).toISOString();
   expect(await told({ kind: 'set', object: execution('Failed', { completionTime: old }) })).toEqual([]);
