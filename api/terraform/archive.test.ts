@@ -16,7 +16,7 @@ describe('an archive is refused [T5.2]', () => {
   it.each([
     ['with an absolute name', [file('/etc/passwd')], 'has an absolute name'],
     ['with a name of Windows', [file('C:\\x')], 'has an absolute name'],
-    ['with a name that leads out', [file('a/../../b')], 'leads out of the archive with ".."'],
+    ['with a name that leads out', [file('a/../../b')], "escapes the archive with \"..\""],
     ['with a NUL in a name', [file('a\0b')], 'has a NUL'],
     ['with a device', [{ path: 'd', kind: 'other', size: 0 }], 'is a device, a pipe or a socket'],
     ['with a link to an absolute place', [symlink('a', '/etc')], 'which is outside'],

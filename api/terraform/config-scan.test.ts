@@ -113,7 +113,7 @@ describe('what only looks like such a block is none [T5.3]', () => {
 it('brackets that are nested too deep to be followed are refused [T5.3]', () => {
   expect(scan(`locals {\n  a = ${'['.repeat(600)}\n}`)).toEqual({
     reason: 'InvalidConfiguration',
-    message: 'main.tf: brackets are nested too deep to be looked through',
+    message: "main.tf: brackets are nested too deeply to be checked",
   });
 });
 

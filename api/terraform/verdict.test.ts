@@ -71,7 +71,7 @@ describe('an apply is judged by what was found [T8.7]', () => {
       {
         phase: 'apply_unknown',
         reason: 'StateIncomplete',
-        message: 'the engine left a state that is not whole: it is empty',
+        message: "the engine left an incomplete state: it is empty",
       },
     ],
     [

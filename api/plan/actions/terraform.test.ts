@@ -39,12 +39,12 @@ describe('an action of type Terraform', () => {
     [
       'two values',
       { variables: variable({ value: 'a', valueFrom: { configMapKeyRef: { name: 'c', key: 'k' } } }) },
-      'error tf.variables[0]: has both value and valueFrom; allowed is one of them',
+      "error tf.variables[0]: has both value and valueFrom; set exactly one",
     ],
     [
       'no source',
       { variables: variable({ valueFrom: {} }) },
-      'error tf.variables[0].valueFrom: names 0 sources; allowed is one of secretKeyRef and configMapKeyRef',
+      "error tf.variables[0].valueFrom: has 0 sources; set exactly one of secretKeyRef and configMapKeyRef",
     ],
     [
       'an expression in the environment',

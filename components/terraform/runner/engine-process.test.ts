@@ -127,5 +127,5 @@ it('signals interrupt instead of ending the process, the first of them alone [T7
   expect([...handlers.keys()]).toEqual(['SIGINT', 'SIGTERM', 'SIGHUP']);
   handlers.get('SIGTERM')!();
   handlers.get('SIGINT')!();
-  expect(interruption.cause()).toMatchObject({ by: 'outside', reason: 'the runner was sent SIGTERM' });
+  expect(interruption.cause()).toMatchObject({ by: 'outside', reason: "the runner received SIGTERM" });
 });

@@ -32,7 +32,7 @@ describe('lines of a file that grows', () => {
     await writeFile(file, `${'x'.repeat(300_000)}\nnext\n`);
     const reader = createLineReader(file, 10);
     const lines = await reader.next(1, false);
-    expect(lines[0]).toBe('xxxxxxxxxx… (cut: the line has 300000 bytes)\n');
+    expect(lines[0]).toBe("xxxxxxxxxx… (truncated: the line has 300000 bytes)\n");
     expect([...lines.slice(1), ...(await reader.next(1, false))]).toEqual(['next\n']);
     await reader.close();
   });

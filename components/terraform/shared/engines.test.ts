@@ -58,9 +58,9 @@ it('what is named and is none is passed over, and it is said why [T2.4]', async 
   env.DROVER_ENGINES = [join(folder, 'absent'), text, other].join(':');
   const { passedOver } = await findEngines(env);
   expect(passedOver).toEqual([
-    { path: join(folder, 'absent'), reason: 'there is nothing there' },
-    { path: text, reason: 'it cannot be executed' },
-    { path: other, reason: 'it does not tell the version of an engine' },
+    { path: join(folder, 'absent'), reason: "it does not exist" },
+    { path: text, reason: "it is not executable" },
+    { path: other, reason: "it does not report a Terraform or OpenTofu version" },
   ]);
 });
 

@@ -42,7 +42,7 @@ describe('an answer to a plan [T6.5]', () => {
     expect(reasonOf(approve, { user: 'bob', groups: [] }, plan({ approval }))).toBeUndefined();
     expect(judgeAnswer(approve, { user: 'eve', groups: [] }, plan({ approval }))).toEqual({
       reason: 'NotApprover',
-      message: 'eve is no approver of this workspace; allowed are bob, group leads',
+      message: "eve is not an approver of this workspace; approvers: bob, group leads",
     });
     expect(reasonOf(approve, alice, plan({ approval: { approvers: {} } }))).toBe('NotApprover');
   });

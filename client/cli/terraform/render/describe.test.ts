@@ -18,7 +18,7 @@ const planned = {
   changesChange: 0,
   changesDestroy: 1,
   requester: 'alice',
-  conditions: [conditionIs('Progressing', 'False', 'ApprovalRequired', 'waits for an approval')],
+  conditions: [conditionIs('Progressing', 'False', 'ApprovalRequired', "waiting for approval")],
   approveBy: '2026-12-01T10:00:00Z',
   resources: [
     { resourceAddress: 'terraform_data.a["x\u001b[31m y"]', action: 'replace', applyStatus: 'pending' },
@@ -53,8 +53,8 @@ describe('a run that waits for an approval', () => {
   it('says counts and digest, who has to approve until when, and who has', () => {
     expect(lines).toMatch(/Plan: +2 to create, 0 to change, 1 to destroy/);
     expect(lines).toMatch(/Digest: +0123456789ab \(0123456789abcdef/);
-    expect(lines).toContain('needs 2 of: carol, group leads; not who asked for the run');
-    expect(lines).toContain('until 2026-12-01T10:00:00Z, else it is cancelled');
+    expect(lines).toContain("needs 2 of: carol, group leads; excluding the requester");
+    expect(lines).toContain("the run is canceled unless approved by 2026-12-01T10:00:00Z");
     expect(lines).toContain('approve by carol at 2026-11-30T10:30:00Z: fine');
   });
 
