@@ -1,26 +1,26 @@
 /**
- * What the figures are held against. Measured on two cores with everything on them, `etcd` without fsync; a target is
- * looked at only where a scenario was run at the size that it was set for.
+ * The performance targets. They were set on two cores shared by all processes, with `etcd` running without fsync. A
+ * target is evaluated only if the scenario ran at the size that the target was set for.
  */
 
 /** A bound on a figure. */
 export interface Target {
   scenario: string;
   figure: string;
-  /** What the median has to be. */
+  /** The required bound on the median. */
   must: { atMost: number } | { atLeast: number };
-  /** What it would be good to reach. */
+  /** The stretch goal. */
   stretch?: number;
-  /** Sizes below which the figure says nothing about the target. */
+  /** The minimum sizes at which the target applies. */
   sizes?: Record<string, number>;
   /**
-   * The figure of the scenario `floor` that it consists of: where an empty run alone is this much of it, the engine
-   * leaves no room and a miss is excused.
+   * The matching figure of the `floor` scenario. If an empty run alone accounts for at least {@link EXCUSED_FROM} of
+   * the measured figure, a miss is excused.
    */
   floor?: string;
 }
 
-/** Share of a figure from which on the engine beneath is to blame for a miss. */
+/** The share of a figure from which a miss is attributed to Temporal itself. */
 export const EXCUSED_FROM = 0.85;
 
 export const TARGETS: readonly Target[] = [

@@ -1,4 +1,4 @@
-/** Health check of a container without curl: succeeds when the process in it says that it is ready. */
+/** A health check for containers without curl. It succeeds if the container's process reports that it is ready. */
 import { get } from 'node:http';
 
 const port = process.env.DROVER_HEALTH_PORT ?? '8081';

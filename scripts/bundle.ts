@@ -1,4 +1,4 @@
-/** The last step of the build: the workflow code as Temporal's sandbox wants it, and each program as one file. */
+/** The last build step. It bundles the workflow code for Temporal's sandbox, and each component into one file. */
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../runtime/package-root.js';
@@ -20,6 +20,6 @@ writeFileSync(
   join(dist, 'THIRD-PARTY-NOTICES.txt'),
   noticesOf(packageRoot(), shippedPackages(packageRoot()).all),
 );
-// `drover` tells by this file whether to build again.
+// `drover` uses this file's modification time to decide whether to rebuild.
 const now = new Date();
 utimesSync(join(dist, 'programs', 'drover.js'), now, now);

@@ -16,10 +16,9 @@ const IDLE_MS = 20_000;
 
 const lower = (name: string, value: number, unit: Unit): Figure => ({ name, value, unit, better: 'lower' });
 
-/** Migrations of the usual sizes. */
 export const migration: Scenario = {
   name: 'migration',
-  summary: 'clusters move between two hubs, with klusterlets that have no delay',
+  summary: 'migrations between two hubs, with klusterlets that reconnect immediately',
   sizes: {
     singles: { value: 7, meaning: 'migrations of one cluster' },
     clusters: { value: 300, meaning: 'clusters of the largest migration' },
@@ -48,14 +47,14 @@ export const migration: Scenario = {
     }),
 };
 
-/** What takes long, or needs Java. */
+/** The migration benchmarks that are slow or need Java. */
 export const migrationLarge: Scenario = {
   name: 'migration-large',
-  summary: 'the largest migration, one over Kafka, and six pairs of three hubs with either queue',
+  summary: 'the largest migration, a migration over Kafka, and six pairs of three hubs in both queue modes',
   sizes: {
-    most: { value: 2000, meaning: 'clusters with native agents; 1: leave out' },
-    kafka: { value: 300, meaning: 'clusters over Kafka, which needs Java and Maven; 1: leave out' },
-    pair: { value: 5, meaning: 'clusters of each pair, which reconnect after 5 s; 1: leave out' },
+    most: { value: 2000, meaning: 'clusters with native agents; 1 skips this case' },
+    kafka: { value: 300, meaning: 'clusters over Kafka, which needs Java and Maven; 1 skips this case' },
+    pair: { value: 5, meaning: 'clusters of each pair, which reconnect after 5 s; 1 skips this case' },
   },
   needs: 'embedded',
   once: true,
@@ -85,7 +84,7 @@ export const migrationLarge: Scenario = {
   },
 };
 
-/** Creates the clusters. @returns what moves them */
+/** Creates the clusters, and returns a function that migrates them. */
 async function prepare(
   hubs: BenchHubs,
   options: { name: string; count: number; from?: string; to?: string; reconnect?: string },
@@ -96,7 +95,7 @@ async function prepare(
   if (reconnect !== undefined) await hubs.setKnobs(clusters, { reconnect });
   const metadata = { namespace: GLOBAL_HUB_NAMESPACE, name };
   return async () => {
-    // Polling would cost the API server a good part of what the migration does.
+    // Polling would add a significant share to the API server load that the migration causes.
     const watch = await watchObjects<Migration>(hubs.global, MIGRATION, GLOBAL_HUB_NAMESPACE);
     const began = performance.now();
     await hubs.global.create({
@@ -114,7 +113,7 @@ async function prepare(
       clusters.some((cluster) => oracle.clusters[cluster] !== to || cluster in oracle.violations)
     )
       throw new Error(
-        `migration ${name} has not moved all its clusters: ${JSON.stringify([now.status, oracle.violations])}`,
+        `migration ${name} did not move all its clusters: ${JSON.stringify([now.status, oracle.violations])}`,
       );
     return { seconds, workflowId: now.metadata.annotations?.[MIGRATION_ANNOTATIONS.workflowId] ?? '' };
   };
@@ -139,7 +138,10 @@ async function measure({ progress }: Bench, hubs: BenchHubs, count: number): Pro
   ];
 }
 
-/** @returns seconds until all have ended: the median of some rounds, of which the first meets cold servers */
+/**
+ * Returns the seconds until all six migrations have finished. It is the median of several rounds, because the first
+ * runs on cold servers.
+ */
 const sixPairs = (queue: string, count: number): Promise<number> =>
   withHubs({ names: THREE_HUBS }, { DROVER_MIGRATION_QUEUE: queue }, async (hubs) => {
     const pairs = THREE_HUBS.flatMap((from) =>

@@ -10,15 +10,15 @@ import { during } from '../lib/progress.js';
 import { sum } from '../lib/statistics.js';
 
 const ON_A_HUB = { needs: 'embedded', fresh: true, once: true } as const;
-/** Until what follows a deploy or a start is over. */
+/** Time for the work that follows a deployment or a restart to finish. */
 const SETTLE_MS = 20_000;
-/** Until the run that follows a plan has begun. */
+/** Time for the workflow run that follows a plan to start. */
 const REST_MS = 2000;
 
 export const placement: Scenario = {
   ...ON_A_HUB,
   name: 'placement',
-  summary: 'many failovers at once, failovers and relocates one by one, then many from a dead home',
+  summary: 'many concurrent failovers, sequential failovers and relocations, then many failovers from a dead primary cluster',
   sizes: {
     moves: { value: 9, meaning: 'applications that move one after another' },
     applications: { value: 100, meaning: 'applications that fail over at once' },
@@ -29,7 +29,7 @@ export const placement: Scenario = {
       const few = await hub.deploy(bench.size('moves'));
       const many = await hub.deploy(bench.size('applications'));
       return [
-        // First: it also brings the programs to the speed of those that have run for a while.
+        // This goes first because it also warms up the processes.
         ...(await allAtOnce(bench, hub, many)),
         ...(await oneByOne(bench, hub, { names: few, action: 'Failover', cluster: 'west' })),
         ...(await oneByOne(bench, hub, { names: few, action: 'Relocate', cluster: 'east' })),
@@ -44,10 +44,10 @@ export const placement: Scenario = {
 export const placementIdle: Scenario = {
   ...ON_A_HUB,
   name: 'placement-idle',
-  summary: 'what protected applications cost while nothing moves, and at a restart of the bridge',
+  summary: 'the cost of protected applications while idle, and during a restart of the bridge',
   sizes: {
-    applications: { value: 1000, meaning: 'applications at rest' },
-    seconds: { value: 600, meaning: 'time that is measured' },
+    applications: { value: 1000, meaning: 'idle applications' },
+    seconds: { value: 600, meaning: 'seconds to measure' },
   },
   async run(bench) {
     const hub = await openHub(bench);
@@ -58,7 +58,7 @@ export const placementIdle: Scenario = {
       const names = await hub.deploy(bench.size('applications'));
       await sleep(SETTLE_MS);
       const [seconds, events] = [bench.size('seconds'), await eventsOf(hub, names)];
-      const { figures } = await during(bench.progress, `${seconds} s of rest`, () =>
+      const { figures } = await during(bench.progress, `${seconds} s idle`, () =>
         measured(bench, { prefix: '', runs: 1, per: '', ownWrites: 0 }, () => sleep(seconds * 1000)),
       );
       return [
@@ -132,7 +132,7 @@ async function oneByOne(
   ];
 }
 
-/** Milliseconds for which a run slept until an agent had answered. */
+/** Returns the milliseconds that a workflow run slept while waiting for agents. */
 function waitedIn({ events }: History): number {
   let waited = 0;
   let since: number | undefined;
@@ -174,10 +174,10 @@ async function allAtOnce(bench: Bench, hub: Hub, names: string[]): Promise<Figur
   ];
 }
 
-/** The hub has not noticed the loss yet, so each asks its home for five seconds. */
+/** The hub has not noticed the outage yet, so each failover queries its primary cluster for five seconds. */
 async function fromDeadHome(bench: Bench, hub: Hub, names: string[]): Promise<Figure> {
   await hub.embedded.killSite('west');
-  const times = await during(bench.progress, `${names.length} failovers from a dead home`, () =>
+  const times = await during(bench.progress, `${names.length} failovers from a dead primary cluster`, () =>
     Promise.all(names.map((name) => hub.place(name, 'Failover', 'east'))),
   );
   return { name: 'home dead, last placed', value: Math.max(...times) / 1000, unit: 's', better: 'lower' };

@@ -9,31 +9,31 @@ import { during } from '../lib/progress.js';
 import type { Embedded } from '../lib/system.js';
 import type { PlannedRun } from '../peers/peer.js';
 
-/** What a bridge does about what it finds it does at once; what it puts off comes within this time. */
+/** A bridge reconciles existing objects immediately. Any deferred work happens within this time. */
 const SETTLE_MS = 15_000;
-/** As long as `up` waits for it. */
+/** The same as the readiness timeout of `up`. */
 const READY_MS = 150_000;
 
 export const readmission: Scenario = {
   name: 'readmission',
-  summary: 'the bridge starts beside 500 plans and 1,400 finished executions',
+  summary: 'the bridge starts with 500 plans and 1,400 finished executions',
   sizes: {
     plans: { value: 500, meaning: 'plans' },
-    executions: { value: 1400, meaning: 'finished executions of them' },
+    executions: { value: 1400, meaning: 'finished executions of those plans' },
   },
   needs: 'embedded',
   fresh: true,
   once: true,
   async run(bench) {
     const { embedded } = bench.system;
-    if (embedded === undefined) throw new Error('the bridge cannot be restarted here');
+    if (embedded === undefined) throw new Error('restarting the bridge requires the local environment');
     await makeExecutions(bench, { plans: bench.size('plans'), executions: bench.size('executions') });
     await embedded.stop('bridge');
     return startBridge(bench, embedded);
   },
 };
 
-/** Starts a bridge that was stopped. @returns when it was ready, what it wrote, and what that cost */
+/** Starts a stopped bridge, and measures its time to readiness, its writes and their cost. */
 export async function startBridge(
   bench: Bench,
   embedded: Embedded,
@@ -57,8 +57,8 @@ export async function startBridge(
 }
 
 /**
- * Writes of what the bridge keeps: whoever starts it applies definitions and rights again, and it applies its webhooks,
- * however much is there.
+ * Counts the writes to objects that the bridge manages. CRDs, RBAC and webhooks are excluded, because every start
+ * reapplies them regardless of the number of objects.
  */
 function objectWrites(figures: readonly Figure[]): number {
   return figures
@@ -68,7 +68,7 @@ function objectWrites(figures: readonly Figure[]): number {
     .reduce((sum, { value }) => sum + value, 0);
 }
 
-/** Runs the plans in turn until there are enough executions. */
+/** Runs the plans repeatedly until there are enough executions. */
 export async function makeExecutions(
   bench: Bench,
   { plans, executions }: { plans: number; executions: number },
@@ -82,7 +82,7 @@ export async function makeExecutions(
     const ended = await execute(bench, inTurn, {
       parallel: 24,
       limitMs: 120_000 + plans * 2000,
-      text: `round ${round + 1}, ${left} executions to come`,
+      text: `round ${round + 1}, ${left} executions remaining`,
     });
     expectSuccess(bench, ended);
     left -= ended.length;
@@ -101,5 +101,5 @@ async function whenReady(url: string): Promise<number> {
     if (status === 200) return performance.now();
     await sleep(20);
   }
-  throw new Error('the bridge is not ready');
+  throw new Error('the bridge did not become ready');
 }

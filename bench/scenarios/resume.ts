@@ -8,13 +8,15 @@ import type { Call } from '../lib/recorder.js';
 import type { PlannedRun } from '../peers/peer.js';
 
 const SHAPE = { stages: 3, actions: 3 };
-/** Calls that have begun when the process is killed: in the middle of the run, in the middle of a call. */
+/**
+ * The number of calls that have started when the process is killed, which is in the middle of both the run and a call.
+ */
 const KILL_AT = 5;
 
 export const resume: Scenario = {
   name: 'resume',
   summary: 'kill -9 in the middle of a 3x3 run whose calls take 1 s',
-  sizes: { 'call-ms': { value: 1000, meaning: 'milliseconds of a call' } },
+  sizes: { 'call-ms': { value: 1000, meaning: 'duration of a call in milliseconds' } },
   peers: true,
   needs: 'processes',
   async run(bench) {
@@ -48,7 +50,7 @@ function victimsOf({ system, commands }: Bench): Victim[] {
     const shell = (command: string) => () => promisify(exec)(command);
     return [{ name: 'controller', kill: shell(kill), restart: shell(restart) }];
   }
-  if (embedded === undefined) throw new Error('nothing can be killed here');
+  if (embedded === undefined) throw new Error('killing a process requires the local environment, or --kill and --restart');
   return (['worker', 'bridge'] as const).map((name) => ({
     name,
     kill: () => embedded.kill(name),
@@ -71,7 +73,7 @@ async function killOnce(bench: Bench, victim: Victim, run: PlannedRun, delay: nu
       });
     });
     await createRun(bench, run);
-    await within(120_000, () => `${KILL_AT} calls of ${run.name} have not come`, reached);
+    await within(120_000, () => `${KILL_AT} calls of ${run.name} did not arrive`, reached);
     await victim.kill();
     const killedAt = performance.now();
     const before = recorder.under(path).filter(({ at }) => at <= killedAt);
@@ -88,7 +90,7 @@ async function killOnce(bench: Bench, victim: Victim, run: PlannedRun, delay: nu
     });
     const restartedAt = performance.now();
     await victim.restart();
-    const seen = await within(180_000, () => `${run.name} has not ended after the restart`, ended);
+    const seen = await within(180_000, () => `${run.name} did not finish after the restart`, ended);
     const after = recorder.under(path).filter(({ at }) => at > killedAt);
     const total = SHAPE.stages * SHAPE.actions;
     const left = ((total - answered.size) * delay) / 1000;

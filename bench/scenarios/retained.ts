@@ -12,25 +12,25 @@ import { measured } from '../lib/measure.js';
 import { during } from '../lib/progress.js';
 import { makeExecutions, startBridge } from './readmission.js';
 
-/** Until the bridge has written the last that it writes of a run. */
+/** Time for the bridge to finish its last writes for a run. */
 const SETTLE_MS = 5000;
 const REMOVING_MS = 60_000;
 
 export const retained: Scenario = {
   name: 'retained',
   summary:
-    '20,000 plans and 100,000 ended executions: the bridge starts, runs go on, all are listed, old ones are removed',
+    '20,000 plans and 100,000 finished executions: bridge start, new runs, listing, and removal of old executions',
   sizes: {
     plans: { value: 20_000, meaning: 'plans; one is run, the others are copies of it' },
-    each: { value: 5, meaning: 'ended executions of each' },
-    limit: { value: 1024, meaning: "MiB of the bridge's memory limit, of which half is heap" },
+    each: { value: 5, meaning: 'finished executions per plan' },
+    limit: { value: 1024, meaning: 'the bridge\'s memory limit in MiB, of which half is heap' },
   },
   needs: 'embedded',
   fresh: true,
   once: true,
   async run(bench) {
     const { embedded } = bench.system;
-    if (embedded === undefined) throw new Error('the bridge cannot be restarted here');
+    if (embedded === undefined) throw new Error('restarting the bridge requires the local environment');
     await makeExecutions(bench, { plans: 1, executions: bench.size('each') });
     await sleep(SETTLE_MS);
     await embedded.stop('bridge');
@@ -38,7 +38,7 @@ export const retained: Scenario = {
     await during(bench.progress, 'copying a plan and its executions', () =>
       embedded.plant(copies(family, bench.size('plans') - 1)),
     );
-    await during(bench.progress, 'the API server reads them', () => untilCached(bench));
+    await during(bench.progress, 'waiting for the API server\'s cache', () => untilCached(bench));
     const listed = await during(bench.progress, 'listing them', () => listing(bench));
     const heapMiB = bench.size('limit') / 2;
     const started = await startBridge(bench, embedded, { heapMiB });
@@ -49,11 +49,11 @@ export const retained: Scenario = {
       warmUp: 5,
       parallel: 1,
       limitMs: 120_000,
-      text: 'runs beside them',
+      text: 'measuring new runs',
     });
     await embedded.stop('bridge');
     await embedded.restore({ heapMiB, env: { DROVER_HISTORY_LIMIT: '1' } });
-    const removing = await during(bench.progress, 'removing old ones', () =>
+    const removing = await during(bench.progress, 'removing old executions', () =>
       measured(bench, { prefix: 'removing,', runs: 1, per: 'a minute', ownWrites: 0, memory: true }, () =>
         sleep(REMOVING_MS),
       ),
@@ -65,7 +65,10 @@ export const retained: Scenario = {
 const all = async ({ system }: Bench, kind: string): Promise<TypedObject[]> =>
   (await system.kube.list<TypedObject>({ apiVersion: API_VERSION, kind })).items;
 
-/** Copies of a plan and its executions, whose names begin with the plan's. Each copy has names and uids of its own. */
+/**
+ * Generates copies of a plan and its executions, whose names start with the plan's. Each copy has its own names and
+ * UIDs.
+ */
 function* copies(family: readonly TypedObject[], count: number): Generator<TypedObject> {
   const original = JSON.stringify(family);
   for (let index = 0; index < count; index += 1) {

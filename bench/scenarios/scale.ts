@@ -3,9 +3,9 @@ import type { Figure } from '../lib/figures.js';
 import { wallSeconds } from '../lib/load.js';
 import { measureRuns } from '../lib/measure-runs.js';
 
-/** Bridges and workers, of each as many. */
+/** The replica counts to measure, each for both the bridge and the worker. */
 const REPLICAS = [1, 2, 4];
-/** For each replica: compiling its hot code costs a process as much as some twenty runs, once in its life. */
+/** Warm-up runs per replica. Compiling its hot code costs a process about as much as twenty runs, once per lifetime. */
 const WARM_UP = 50;
 
 export const scale: Scenario = {
@@ -35,10 +35,10 @@ export const scale: Scenario = {
   },
 };
 
-/** Runs with so many bridges and workers. */
+/** Measures runs with the given number of bridges and workers. */
 async function measureWith(bench: Bench, replicas: number): Promise<{ figures: Figure[]; cpu: number }> {
   const { embedded } = bench.system;
-  if (embedded === undefined) throw new Error('bridges and workers cannot be added here');
+  if (embedded === undefined) throw new Error('adding bridges and workers requires the local environment');
   const count = bench.size('runs');
   const prefix = `${replicas} of each`;
   const end = await embedded.addReplicas(replicas - 1);

@@ -8,13 +8,13 @@ import { measureStates } from '../terraform/states.js';
 
 export const terraform: Scenario = {
   name: 'terraform',
-  summary: 'Terraform runs: what is added to the engine, cancels, states, results of tasks, idle workspaces',
+  summary: 'Terraform runs: overhead over the engine, cancellation, state storage, run task results, idle workspaces',
   sizes: {
-    runs: { value: 10, meaning: 'runs of each sort, one after the other' },
-    callbacks: { value: 1000, meaning: 'results of run tasks that come' },
-    rate: { value: 100, meaning: 'results a second' },
-    workspaces: { value: 1000, meaning: 'workspaces at rest' },
-    seconds: { value: 60, meaning: 'seconds of rest that are measured' },
+    runs: { value: 10, meaning: 'sequential runs of each type' },
+    callbacks: { value: 1000, meaning: 'run task results to send' },
+    rate: { value: 100, meaning: 'results per second' },
+    workspaces: { value: 1000, meaning: 'idle workspaces' },
+    seconds: { value: 60, meaning: 'seconds to measure while idle' },
   },
   needs: 'embedded',
   fresh: true,
@@ -28,7 +28,7 @@ export const terraform: Scenario = {
         ...(await during(progress, 'cancelling plans', () => measureCancel(site))),
         ...(await during(progress, 'storing states', () => measureStates(site))),
         ...(await measureCallbacks(bench)),
-        ...(await during(progress, 'workspaces at rest', () => measureIdle(site))),
+        ...(await during(progress, 'measuring idle workspaces', () => measureIdle(site))),
       ];
     } finally {
       await site.close();

@@ -13,7 +13,7 @@ const WARM_UP = 10;
 export const throughput: Scenario = {
   name: 'throughput',
   summary: 'many runs created at once: 300 of 1x1, 100 of 3x3',
-  sizes: { runs: { value: 300, meaning: 'runs of 1x1; of 3x3 a third of it' } },
+  sizes: { runs: { value: 300, meaning: '1x1 runs; a third as many 3x3' } },
   peers: true,
   async run(bench) {
     const figures: Figure[] = [];

@@ -8,7 +8,7 @@ import { during } from '../lib/progress.js';
 import { median } from '../lib/statistics.js';
 
 const API_VERSION = 'dr.bkbcs.tencent.com/v1alpha1';
-/** Waits of one run. */
+/** The number of Wait actions per run. */
 const WIDTH = 100;
 const AWAITED = 'comes-late';
 const CALM_MS = 5000;
@@ -17,17 +17,17 @@ export const waits: Scenario = {
   name: 'waits',
   summary: 'one run at a time while 1,000 actions wait for an object',
   sizes: {
-    waits: { value: 1000, meaning: 'actions that wait, 100 a run' },
-    runs: { value: 30, meaning: 'runs, one at a time, without and beside them' },
-    seconds: { value: 20, meaning: 'seconds that are measured while nothing else happens' },
+    waits: { value: 1000, meaning: 'waiting actions, 100 per run' },
+    runs: { value: 30, meaning: 'sequential runs, with and without the waiting actions' },
+    seconds: { value: 20, meaning: 'seconds to measure while nothing else happens' },
   },
   async run(bench) {
     const alone = await latencyOf(bench, 'alone');
     const namespace = await bench.namespace();
-    await during(bench.progress, 'beginning to wait', () => beginWaiting(bench, namespace));
+    await during(bench.progress, 'starting the waits', () => beginWaiting(bench, namespace));
     const beside = await latencyOf(bench, 'beside');
     const seconds = bench.size('seconds');
-    const { figures } = await during(bench.progress, 'watching it wait', async () => {
+    const { figures } = await during(bench.progress, 'measuring while waiting', async () => {
       await sleep(CALM_MS);
       return measured(bench, { prefix: 'waiting,', runs: seconds, per: 'a second', ownWrites: 0 }, () =>
         sleep(seconds * 1000),
@@ -87,8 +87,8 @@ async function beginWaiting(bench: Bench, namespace: string): Promise<void> {
   try {
     await within(
       300_000,
-      () => 'not all actions waited',
-      // The run, its stage and its workflow say Running too.
+      () => 'not all actions started waiting',
+      // The run, its stage and its workflow report Running too.
       Promise.all(names(bench).map((name) => watch.until(name, (found) => runningOf(found) >= WIDTH))),
     );
   } finally {

@@ -6,7 +6,7 @@ import { median } from '../lib/statistics.js';
 export const wide: Scenario = {
   name: 'wide',
   summary: 'one stage of 500 parallel workflows',
-  sizes: { workflows: { value: 500, meaning: 'workflows of the stage, each one call' } },
+  sizes: { workflows: { value: 500, meaning: 'workflows in the stage, each with one call' } },
   fresh: true,
   async run(bench) {
     const workflows = bench.size('workflows');

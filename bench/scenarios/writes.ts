@@ -12,7 +12,7 @@ import { during } from '../lib/progress.js';
 type Written = KubeObject & { status?: DRPlanExecutionStatus };
 type Write = (kube: KubeClient, object: Written, mark: string) => Promise<Written>;
 
-/** The same change, an action and the message of the run, told in two ways. */
+/** Two ways to write the same change, which updates one action and the run's message. */
 const WAYS: Record<string, Write> = {
   'changed fields': (kube, object, mark) => {
     const status = object.status ?? {};
@@ -31,9 +31,9 @@ const WAYS: Record<string, Write> = {
 
 export const writes: Scenario = {
   name: 'writes',
-  summary: 'a status written field by field or whole, and what that costs the API server',
+  summary: 'the API server\'s cost of patching status fields compared with replacing the whole status',
   sizes: {
-    writes: { value: 1000, meaning: 'writes of each way, one after another' },
+    writes: { value: 1000, meaning: 'sequential writes per method' },
     stages: { value: 3, meaning: 'stages of the execution that is written' },
     actions: { value: 3, meaning: 'actions of each stage' },
   },
@@ -41,11 +41,11 @@ export const writes: Scenario = {
     const count = bench.size('writes');
     const shape = { stages: bench.size('stages'), actions: bench.size('actions') };
     const planned = await prepareRuns(bench, { shape, count: 1 });
-    const ended = await execute(bench, planned, { parallel: 1, limitMs: 300_000, text: 'one run first' });
+    const ended = await execute(bench, planned, { parallel: 1, limitMs: 300_000, text: 'creating one execution' });
     expectSuccess(bench, ended);
     const [last] = ended;
     if (last === undefined) throw new Error('the run did not end');
-    // An execution that has ended is nobody's business any more: only these writes touch it.
+    // No controller writes to a finished execution, so only these writes touch it.
     let object: Written = last.object;
     const figures: Figure[] = [
       {

@@ -21,16 +21,16 @@ import { timesOf, type Figure } from '../lib/figures.js';
 import { usageOf } from '../lib/processes.js';
 import { during } from '../lib/progress.js';
 
-/** Tasks of one run; all answer at the same stage. */
+/** The number of run tasks per run. All respond at the same stage. */
 const TASKS_OF_RUN = 50;
 
-/** Results of run tasks at a server of their own, on files, at a steady rate. */
+/** Sends run task results at a steady rate to a dedicated server with a file store. */
 export async function measureCallbacks(bench: Bench): Promise<Figure[]> {
   const server = await startServer(bench.system.kubeconfig);
   try {
     const [count, rate] = [bench.size('callbacks'), bench.size('rate')];
     const calls = await during(bench.progress, 'calling tasks', () => callTasks(server, count));
-    return await during(bench.progress, `${count} results, ${rate} a second`, () =>
+    return await during(bench.progress, `${count} results, ${rate} per second`, () =>
       measure(server, calls, rate),
     );
   } finally {
@@ -59,7 +59,7 @@ async function startServer(kubeconfig: string): Promise<Server> {
       DROVER_STORE_DIR: join(folder, 'store'),
       DROVER_PORT: '0',
       DROVER_PUBLIC_PORT: '0',
-      // Where it is reached by tasks is known once it listens; nobody is called here.
+      // The real public URL is known only once the server listens. A placeholder is enough, because no task is called.
       DROVER_PUBLIC_URL: 'http://127.0.0.1',
     },
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -70,7 +70,7 @@ async function startServer(kubeconfig: string): Promise<Server> {
       const said = JSON.parse(line) as { msg: string; port: number; publicPort: number };
       if (said.msg === 'server is ready') resolve(said);
     });
-    void ended.then(() => reject(new Error('drover-server ended before it was ready')));
+    void ended.then(() => reject(new Error('drover-server exited before it was ready')));
   });
   const ring = await openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
   const as = async (purpose: 'bridge' | 'worker'): Promise<ServerRequests> =>
@@ -95,7 +95,7 @@ async function startServer(kubeconfig: string): Promise<Server> {
   };
 }
 
-/** Has as many tasks called as results are to come, in runs of workspaces of their own. */
+/** Registers one task call for each expected result, in runs that each have their own workspace. */
 async function callTasks({ bridge, worker }: Server, count: number): Promise<TaskRequestFacts[]> {
   const calls: TaskRequestFacts[] = [];
   while (calls.length < count) {
@@ -140,7 +140,7 @@ const pinOf = (run: string, names: readonly string[]): RunPin => ({
   })),
 });
 
-/** Each comes when its time has come, whether those before it were answered or not. */
+/** Sends each result on schedule, whether or not the earlier ones have been answered. */
 async function measure(
   { pid, publicUrl }: Server,
   calls: readonly TaskRequestFacts[],
@@ -174,7 +174,7 @@ const RESULT = JSON.stringify({
   data: { type: 'task-results', attributes: { status: 'passed', message: 'nothing found' } },
 });
 
-/** @returns milliseconds until it was answered */
+/** Sends one result and returns the milliseconds until the response. */
 async function answer(url: string, token: string): Promise<number> {
   const began = performance.now();
   const response = await fetch(url, {
@@ -183,6 +183,6 @@ async function answer(url: string, token: string): Promise<number> {
     body: RESULT,
   });
   await response.arrayBuffer();
-  if (response.status !== 200) throw new Error(`a result was answered with ${response.status}`);
+  if (response.status !== 200) throw new Error(`the callback returned ${response.status}`);
   return performance.now() - began;
 }

@@ -3,10 +3,10 @@ import type { Figure } from '../lib/figures.js';
 import type { Site } from './site.js';
 
 const AT_ONCE = 20;
-/** After the last workspace everything may finish what it put off. */
+/** Time for deferred work to finish after the last workspace is created. */
 const CALM_MS = 15_000;
 
-/** What bridge, worker and server spend on workspaces in which nothing happens. */
+/** Measures the CPU that the bridge, the worker and the server spend on idle workspaces. */
 export async function measureIdle(site: Site): Promise<Figure[]> {
   const seconds = site.bench.size('seconds');
   const names = Array.from({ length: site.bench.size('workspaces') }, (_, n) => `idle-${n}`);

@@ -1,20 +1,20 @@
-/** Watches the runners that a worker starts, and their engines, from outside: by Linux's /proc. */
+/** Observes a worker's runners and their engines from outside, through Linux's /proc. */
 import { readFileSync } from 'node:fs';
 import { memoryOf, ownCpuSecondsOf } from '../lib/processes.js';
 
-/** When a process was seen first and last, by `performance.now()`. */
+/** When a process was first and last seen, as `performance.now()` values. */
 interface Life {
   from: number;
   to: number;
 }
 
-/** What has been seen so far, by pid. */
+/** The processes seen so far, by PID. */
 export interface RunnerWatch {
-  /** Without what their engines have used. */
+  /** The usage of each runner, excluding its engines. */
   runners: Map<number, { cpuSeconds: number; peakMiB: number }>;
   /** Each step, such as `init`, is a process. */
   engines: Map<number, Life>;
-  /** Most engines that were alive at once. */
+  /** The maximum number of engines that ran at the same time. */
   maxEngines(): number;
   stop(): void;
 }
@@ -23,7 +23,7 @@ function read(pid: number, file: string): string {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8');
   } catch {
-    // It has ended.
+    // The process has exited.
     return '';
   }
 }
@@ -37,7 +37,7 @@ const childrenOf = (pid: number): number[] =>
 /** CPU seconds of a process without those of its children. */
 export const ownCpuSeconds = (pid: number): number => ownCpuSecondsOf(read(pid, 'stat'));
 
-/** Looks every so many milliseconds, which is how exact its times are. */
+/** Polls every `everyMs` milliseconds, which is also the resolution of the measured times. */
 export function watchRunners(worker: number, everyMs: number): RunnerWatch {
   const runners: RunnerWatch['runners'] = new Map();
   const engines: RunnerWatch['engines'] = new Map();

@@ -1,4 +1,4 @@
-/** What Drover adds to the time and the CPU of an engine. */
+/** Measures the time and CPU that Drover adds to those of the engine. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figure, Unit } from '../lib/figures.js';
 import { usageOf } from '../lib/processes.js';
@@ -7,7 +7,7 @@ import { watchRunners, type RunnerWatch } from './runners.js';
 import type { Site } from './site.js';
 
 const LOOK_MS = 10;
-/** Work that comes just after the end of a run still belongs to it. */
+/** Work done just after a run has finished still counts toward it. */
 const TAIL_MS = 500;
 
 const THINGS = 'resource "terraform_data" "thing" { count = 3 }';
@@ -48,7 +48,7 @@ async function planAndApply(site: Site, name: string, watch: RunnerWatch) {
   };
 }
 
-/** Runs of three resources that are planned, approved and applied. */
+/** Measures runs that plan, approve and apply three resources. */
 export async function measureRuns(site: Site): Promise<Figure[]> {
   const all = await repeat(site, (n, watch) => planAndApply(site, `apply-${n}`, watch));
   const figure = (name: string, key: keyof (typeof all)[number], unit: Unit): Figure => ({
@@ -83,7 +83,7 @@ const SLOW_PLAN = Array.from(
   }`,
 ).join('\n');
 
-/** Runs that are cancelled while their engine plans. */
+/** Measures runs that are canceled while their engine is planning. */
 export async function measureCancel(site: Site): Promise<Figure[]> {
   const times = await repeat(site, async (n, watch) => {
     const name = `cancel-${n}`;
@@ -93,7 +93,7 @@ export async function measureCancel(site: Site): Promise<Figure[]> {
     const cancelledAt = performance.now();
     await site.request(name, 'cancel', 'true');
     const { stage } = (await site.reaches(name, 'cancelled')).object.status ?? {};
-    if (stage !== 'planning') site.bench.note(`${name} had left its plan when the cancel came`);
+    if (stage !== 'planning') site.bench.note(`${name} had finished planning when the cancel request arrived`);
     return lastEngineAt(watch) - cancelledAt;
   });
   return [{ name: 'cancel to engine gone', value: median(times), unit: 'ms', better: 'lower' }];

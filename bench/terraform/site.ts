@@ -1,4 +1,4 @@
-/** A namespace in which workspaces and runs are made and watched. */
+/** A namespace in which the benchmark creates and watches workspaces and runs. */
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { isEnd } from '../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
@@ -8,22 +8,24 @@ import { watchObjects, type Seen } from '../lib/object-watch.js';
 import { sum } from '../lib/statistics.js';
 import { ownCpuSeconds } from './runners.js';
 
-/** What the parts of the scenario share. A workspace has one run, of its own name. */
+/** The state shared by the parts of the scenario. Each workspace has one run with the same name. */
 export interface Site {
   bench: Bench;
   pids: { worker: number; server: number };
-  /** Creates a workspace, and waits until its workflow runs. @returns its uid */
+  /** Creates a workspace, waits until its workflow is running, and returns its UID. */
   workspace(name: string, text: string, spec?: object): Promise<string>;
   start(name: string): Promise<unknown>;
   request(name: string, verb: string, text: string): Promise<unknown>;
-  /** Waits for a phase or a stage. @throws Error where the run ends otherwise */
+  /**
+   * Waits for a phase or a stage.
+   * @throws Error if the run ends without reaching it
+   */
   reaches(name: string, phaseOrStage: string): Promise<Seen<TerraformRun>>;
-  /** Of bridge, worker and server so far, without runners and engines. */
+  /** The CPU seconds of the bridge, the worker and the server so far, excluding runners and engines. */
   cpuSeconds(): number;
   close(): Promise<unknown>;
 }
 
-/** Opens a new namespace. */
 export async function openSite(bench: Bench): Promise<Site> {
   const { kube } = bench.system;
   const namespace = await bench.namespace();
@@ -57,7 +59,7 @@ export async function openSite(bench: Bench): Promise<Site> {
         status?.phase === wanted || status?.stage === wanted;
       const seen = await runs.until(name, (run) => isThere(run) || isEnd(run.status?.phase));
       if (!isThere(seen.object))
-        throw new Error(`run ${name} has ended before ${wanted}: ${seen.object.status?.message}`);
+        throw new Error(`run ${name} ended before reaching ${wanted}: ${seen.object.status?.message}`);
       return seen;
     },
     cpuSeconds: () => sum([bridge, worker, server].map(ownCpuSeconds)),

@@ -1,4 +1,7 @@
-/** How long a state of 1 MiB takes into the store: from a person, and from the file of an engine that goes on working. */
+/**
+ * Measures how long a 1 MiB state takes to reach the store: uploaded by a user, and mirrored from the file of a running
+ * engine.
+ */
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +14,10 @@ import type { Site } from './site.js';
 
 const MIB = 1024 ** 2;
 
-/** The state has the input twice. The second resource keeps the engine alive, and notes when the state was written. */
+/**
+ * The state contains the input twice. The second resource keeps the engine running and records when the state was
+ * written.
+ */
 const configuration = (mark: string): string => `
 resource "terraform_data" "large" { input = format("%${MIB / 2 - 2048}s", "") }
 resource "terraform_data" "witness" {
@@ -19,7 +25,6 @@ resource "terraform_data" "witness" {
   provisioner "local-exec" { command = "sleep 2; touch -r terraform.tfstate '${mark}'" }
 }`;
 
-/** Measures both ways. */
 export async function measureStates(site: Site): Promise<Figure[]> {
   const desk = await openAsPerson(site);
   const folder = await mkdtemp(join(tmpdir(), 'drover-bench-states-'));
