@@ -9,11 +9,11 @@ it.each([
   ['yes', undefined],
   ['false', undefined],
   ['', undefined],
-])('the cancel annotation %j asks for %s', (value, asked) => {
-  expect(cancelAsked({ [ANNOTATIONS.cancel]: value })).toBe(asked);
+])('the cancel annotation %j requests %s', (value, expected) => {
+  expect(cancelAsked({ [ANNOTATIONS.cancel]: value })).toBe(expected);
 });
 
-it('an object without the annotation asks for nothing', () => {
+it('an object without the annotation requests no cancellation', () => {
   expect(cancelAsked({})).toBeUndefined();
   expect(cancelAsked(undefined)).toBeUndefined();
 });

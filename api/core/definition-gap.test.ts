@@ -13,7 +13,7 @@ interface Definition {
   };
 }
 
-/** The schemas of the definitions in `deploy/crds`, as an API server that has these publishes them. */
+/** Returns the schemas of the CRDs in `deploy/crds`, as an API server publishes them. */
 function published(): Record<string, Record<string, unknown>> {
   const folder = 'deploy/crds';
   return Object.fromEntries(
@@ -29,7 +29,7 @@ function published(): Record<string, Record<string, unknown>> {
   );
 }
 
-/** A part of a schema, by the names of fields. */
+/** Returns the subschema at a path of field names. */
 function at(schema: unknown, ...path: string[]): Record<string, unknown> {
   return path.reduce<Record<string, unknown>>(
     (node, name) => (node.properties as Record<string, Record<string, unknown>>)[name] ?? {},
@@ -41,14 +41,14 @@ const fieldsAt = (schema: unknown, ...path: string[]): Record<string, unknown> =
 const gapOf = (kind: string, schemas: Record<string, unknown>) =>
   definitionGaps(DR_KINDS, schemas).find((gap) => gap.kind === kind);
 
-describe('definitions in a cluster', () => {
-  it('are those of this release when they come from deploy/crds', () => {
+describe('installed CRDs', () => {
+  it('match this release when they come from deploy/crds', () => {
     expect(definitionGaps(DR_KINDS, published())).toEqual(
       DR_KINDS.map(({ kind }) => ({ kind, state: 'same', lacks: [], beyond: [] })),
     );
   });
 
-  it('are older when they lack a field, a field of an item, or a value', () => {
+  it('are older when they lack a field, a field of a list item or an enum value', () => {
     const schemas = published();
     const execution = schemas.DRPlanExecution;
     delete fieldsAt(execution, 'status', 'temporal').sealKey;
@@ -71,7 +71,7 @@ describe('definitions in a cluster', () => {
     expect(gap && lacksOfStatus(gap)).toEqual(['status.stageStatuses[].phase', 'status.temporal.sealKey']);
   });
 
-  it('are newer when they have more, and neither when they have more and less', () => {
+  it('are newer when they have extra fields, and neither older nor newer when they also lack some', () => {
     const schemas = published();
     fieldsAt(schemas.DRPlan, 'spec').colour = { type: 'string' };
     expect(gapOf('DRPlan', schemas)).toEqual({
@@ -84,7 +84,7 @@ describe('definitions in a cluster', () => {
     expect(gapOf('DRPlan', schemas)).toMatchObject({ state: 'other', lacks: ['spec.stages'] });
   });
 
-  it('lack a whole part by its name alone, and may be missing', () => {
+  it('are reported by the root of a missing subtree, or as missing altogether', () => {
     const schemas = published();
     delete fieldsAt(schemas.DRPlan).status;
     expect(gapOf('DRPlan', schemas)).toMatchObject({ state: 'older', lacks: ['status'] });

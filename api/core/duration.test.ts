@@ -10,11 +10,11 @@ describe('parseDuration', () => {
     ['1.5h', 5_400_000],
     ['1m500ms', 60_500],
     ['0s', 0],
-  ])('reads %s', (text, ms) => {
+  ])('parses %s', (text, ms) => {
     expect(parseDuration(text)).toBe(ms);
   });
 
-  it.each(['', '5', '5 m', 'm', '-5m', '1d', '1.s', '5m ', `${'9'.repeat(400)}h`])('refuses "%s"', (text) => {
+  it.each(['', '5', '5 m', 'm', '-5m', '1d', '1.s', '5m ', `${'9'.repeat(400)}h`])('rejects "%s"', (text) => {
     expect(parseDuration(text)).toBeUndefined();
   });
 });
@@ -29,7 +29,7 @@ describe('formatDuration', () => {
     [59_999, '1m0s'],
     [61_000, '1m1s'],
     [3_600_000, '1h0m0s'],
-  ])('writes %d ms as %s', (ms, text) => {
+  ])('formats %d ms as %s', (ms, text) => {
     expect(formatDuration(ms)).toBe(text);
   });
 });

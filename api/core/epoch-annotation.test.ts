@@ -6,7 +6,7 @@ const uid = '0123abcd-0000';
 const epoch = { epoch: 2, workflowId: 'x/c/shop/app/0123abcd/2', firstRunId: 'run', namespaceId: 'n' };
 const annotations = withAnnotatedEpoch({}, epoch);
 
-it('an epoch is read as it was written', () => {
+it('an epoch round-trips through the annotation', () => {
   expect(annotatedEpoch({ uid, annotations })).toEqual(epoch);
 });
 
@@ -15,7 +15,7 @@ it('a restored copy has no epoch', () => {
 });
 
 it.each(['', '{', '[]', JSON.stringify({ ...epoch, epoch: 3 }), JSON.stringify({ ...epoch, firstRunId: 1 })])(
-  '%j is no epoch',
+  '%j is not a valid epoch',
   (text) => {
     expect(annotatedEpoch({ uid, annotations: { [ANNOTATIONS.workflow]: text } })).toBeUndefined();
   },

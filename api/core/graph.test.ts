@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkGraph, dependencies, isGraph, layers } from './graph.js';
 
-/** A list of nodes that depend on earlier ones only, in any order of the list. */
+/** An acyclic graph, with its nodes in random order. */
 const acyclic = fc.array(fc.array(fc.nat(), { maxLength: 4 }), { minLength: 1, maxLength: 30 }).chain((raw) =>
   fc.shuffledSubarray(
     raw.map((picks, index) => ({
@@ -14,7 +14,7 @@ const acyclic = fc.array(fc.array(fc.nat(), { maxLength: 4 }), { minLength: 1, m
 );
 
 describe('checkGraph', () => {
-  it('accepts every acyclic graph, however it is listed', () => {
+  it('accepts every acyclic graph, in any node order', () => {
     fc.assert(
       fc.property(acyclic, (nodes) => {
         expect(checkGraph(nodes)).toEqual([]);
@@ -38,7 +38,7 @@ describe('checkGraph', () => {
     );
   });
 
-  it('names unknown dependencies and a node that waits for itself, by position', () => {
+  it('reports unknown dependencies and self-dependencies by position', () => {
     expect(
       checkGraph([
         { name: 'a', dependsOn: ['b', 'nowhere'] },
@@ -50,7 +50,7 @@ describe('checkGraph', () => {
     ]);
   });
 
-  it('takes a chain of thousands of nodes', () => {
+  it('handles a chain of thousands of nodes', () => {
     const nodes = Array.from({ length: 5000 }, (_, index) => ({
       name: `n${index}`,
       dependsOn: index === 0 ? [] : [`n${index - 1}`],
@@ -60,12 +60,12 @@ describe('checkGraph', () => {
 });
 
 describe('order', () => {
-  it('is the list without any dependency and a graph with one', () => {
+  it('follows the list unless a node has a dependency, which makes it a graph', () => {
     expect(isGraph([{ name: 'a' }, { name: 'b', dependsOn: [] }])).toBe(false);
     expect(isGraph([{ name: 'a' }, { name: 'b', dependsOn: ['a'] }])).toBe(true);
   });
 
-  it('layers never put a node before what it waits for, and hold every node once', () => {
+  it('puts every node in exactly one layer, after its dependencies', () => {
     fc.assert(
       fc.property(acyclic, (nodes) => {
         const level = new Map(layers(nodes).flatMap((layer, depth) => layer.map((index) => [index, depth])));

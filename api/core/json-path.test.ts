@@ -39,9 +39,9 @@ describe('paths', () => {
   });
 
   it.each(['{..phase}', '{.status[?(@.a)]}', '', '{}', '{.a b}', '{range .items[*]}'])(
-    '%s is refused, saying from where on',
+    'rejects %s and explains why',
     (text) => {
-      expect(find(text)).toMatch(/cannot be read from|names no field/);
+      expect(find(text)).toMatch(/cannot be parsed at|does not select a field/);
     },
   );
 });

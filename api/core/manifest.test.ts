@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { objectsIn } from './manifest.js';
 
-it('[F8] takes the items of a List for the objects, also in a list of lists', () => {
+it('expands a List into its items, including nested lists', () => {
   const one = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
   const list = { apiVersion: 'v1', kind: 'List', items: [one, { ...one, kind: 'Secret' }] };
   expect(objectsIn([one, list])).toEqual([one, one, { ...one, kind: 'Secret' }]);
   expect(objectsIn([{ ...list, items: [list, one] }])).toHaveLength(3);
 });
 
-it('[F8] gives the items of a list of one kind that kind', () => {
+it('gives the items of a typed list the list\'s kind by default', () => {
   const items = [{ metadata: { name: 'a' } }, { kind: 'Other', metadata: { name: 'b' } }];
   expect(objectsIn([{ apiVersion: 'v1', kind: 'ConfigMapList', items }])).toEqual([
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } },
@@ -16,7 +16,7 @@ it('[F8] gives the items of a list of one kind that kind', () => {
   ]);
 });
 
-it('leaves alone what is no list of objects', () => {
+it('leaves documents that are not object lists unchanged', () => {
   const documents = [{ kind: 'AllowList', spec: {} }, null, 'text', { kind: 5, items: [] }];
   expect(objectsIn(documents)).toEqual(documents);
 });

@@ -3,7 +3,7 @@ import { describeLosses, lostItems, namedLists } from './named-lists.js';
 
 const pod = (containers: unknown[]) => ({ spec: { template: { spec: { containers } } } });
 
-it('[F8] finds the lists of named items in a patch, and none within them', () => {
+it('finds the lists of named items in a patch, but not lists nested in them', () => {
   const patch = {
     ...pod([{ name: 'web', env: [{ name: 'A', value: '1' }] }]),
     metadata: { finalizers: ['a'], ownerReferences: [{ name: 'o' }] },
@@ -15,7 +15,7 @@ it('[F8] finds the lists of named items in a patch, and none within them', () =>
   expect(namedLists({ spec: { list: [{ name: 'a' }, { value: 1 }], empty: [] } })).toEqual([]);
 });
 
-it('[F8] says which items, and which fields of those that stay, are lost', () => {
+it('reports the lost items, and the lost fields of the remaining items', () => {
   const before = pod([
     { name: 'web', image: 'a', ports: [{ name: 'http' }], env: [{ name: 'A' }, { name: 'B' }] },
     { name: 'sidecar', image: 'b' },
@@ -33,7 +33,7 @@ it('[F8] says which items, and which fields of those that stay, are lost', () =>
       fields: [{ item: 'web', fields: ['ports', 'env[A]'] }],
     },
   ]);
-  expect(describeLosses(lost)).toBe('spec.template.spec.containers: item "sidecar"; of "web": ports, env[A]');
+  expect(describeLosses(lost)).toBe('spec.template.spec.containers: item "sidecar"; fields of "web": ports, env[A]');
   expect(lostItems({ spec: { other: [] } }, before, {})).toEqual([]);
   expect(lostItems(pod([]), before, pod([]))).toMatchObject([{ items: ['web', 'sidecar', 'kept'] }]);
 });

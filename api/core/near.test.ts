@@ -3,8 +3,8 @@ import { nearNames } from './near.js';
 
 const names = ['shop-switchover', 'shop-failover', 'billing', 'web'];
 
-describe('near names', () => {
-  it('finds a name behind typing errors, best first', () => {
+describe('nearNames', () => {
+  it('finds a name despite typos, best match first', () => {
     expect(nearNames('shop-swichover', names)[0]).toBe('shop-switchover');
     expect(nearNames('biling', names)).toEqual(['billing']);
   });
@@ -13,12 +13,12 @@ describe('near names', () => {
     expect(nearNames('wbe', names)).toEqual(['web']);
   });
 
-  it('finds what contains it, and nothing for a strange name', () => {
+  it('finds names that contain the input, and nothing for an unrelated name', () => {
     expect(nearNames('shop', names)).toEqual(['shop-failover', 'shop-switchover']);
     expect(nearNames('zzzzzz', names)).toEqual([]);
   });
 
-  it('gives at most the limit', () => {
+  it('returns no more names than the limit', () => {
     expect(nearNames('a', ['a1', 'a2', 'a3', 'a4'], 2)).toEqual(['a1', 'a2']);
   });
 });

@@ -16,7 +16,7 @@ describe('conditions on objects', () => {
     expect(judgeObject(expression, value)).toEqual({ holds });
   });
 
-  it('do not hold while what they read is not there, and say why', () => {
+  it('are false, with a reason, when a field is missing or the result is not a boolean', () => {
     expect(judgeObject('object.status.phase == "Ready"', object)).toEqual({
       holds: false,
       why: expect.stringContaining('phase'),
@@ -29,13 +29,13 @@ describe('conditions on objects', () => {
   });
 
   it.each(['', 'object.', 'other == 1', '1 + 1', 'object.a.map(x, x + x) == []', 'x'.repeat(5000)])(
-    'are refused when they cannot be evaluated: %.20s',
+    'are rejected when they cannot be evaluated: %.20s',
     (expression) => {
       expect(checkObjectCondition(expression)).toBeTypeOf('string');
     },
   );
 
-  it('cannot run away', () => {
+  it('have a time limit', () => {
     const list = Array.from({ length: 3000 }, (_, index) => index);
     const result = judgeObject('object.l.all(a, object.l.all(b, object.l.all(c, a + b + c >= 0)))', {
       l: list,

@@ -14,8 +14,8 @@ const keys = parseSealKeys(first);
 const [key] = keys;
 const fixed = (ring: SealKeys): SealRing => ({ current: () => ring, again: () => Promise.resolve(ring) });
 
-describe('[F17] a ring of seal keys', () => {
-  it('signs with the newest key, whatever order they are written in', () => {
+describe('a seal keyring', () => {
+  it('signs with the newest key, regardless of the order of entries', () => {
     for (const entries of [
       { ...first, ...second },
       { ...second, ...first },
@@ -25,23 +25,23 @@ describe('[F17] a ring of seal keys', () => {
   });
 
   it.each([
-    [{}, /no key in the ring/],
-    [{ active: 'x' }, /entry "active": a key is named after the second/],
-    [{ '20261129T101500Z': 'c2hvcnQ=' }, /key "20261129T101500Z" is not 32 bytes in base64; make one with/],
+    [{}, /the keyring has no keys/],
+    [{ active: 'x' }, /entry "active": a key must be named after its creation time/],
+    [{ '20261129T101500Z': 'c2hvcnQ=' }, /key "20261129T101500Z" is not 32 bytes in base64; generate one with/],
     [{ '20261129T101500Z': '!'.repeat(44) }, /is not 32 bytes/],
-  ])('says what is wrong with %o', (entries, message) => {
+  ])('reports what is wrong with %o', (entries, message) => {
     expect(() => parseSealKeys(entries as Record<string, string>)).toThrow(message);
   });
 });
 
-describe('[F17] a seal', () => {
-  it('counts for equal content, in whatever order it is written', () => {
+describe('a seal', () => {
+  it('is valid for equal content, regardless of key order', () => {
     const sealed = seal(key, 'run', { a: 1, b: [2, { c: 'x', d: undefined }] });
     expect(sealed).toMatch(/^20261129T101501Z\.[A-Za-z0-9_-]{43}$/);
     expect(verifySeal(keys, 'run', { b: [2, { c: 'x' }], a: 1 }, sealed)).toEqual({ kind: 'sealed' });
   });
 
-  it('counts for its own purpose only', () => {
+  it('is valid only for its own purpose', () => {
     const sealed = seal(key, 'body', { a: 1 });
     for (const purpose of SEAL_PURPOSES) {
       const kind = purpose === 'body' ? 'sealed' : 'wrong';
@@ -49,20 +49,20 @@ describe('[F17] a seal', () => {
     }
   });
 
-  it('is worth nothing for any other value', () => {
+  it('is invalid for any other value', () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (value, other) => {
         const isSame = canonicalJson(value) === canonicalJson(other);
         const kind = isSame ? 'sealed' : 'wrong';
         expect(verifySeal(keys, 'run', other, seal(key, 'run', value))).toEqual({ kind });
-        // JSON.stringify is what would travel.
+        // Values are transmitted as JSON.
         const travelled: unknown = JSON.parse(JSON.stringify(value));
         expect(verifySeal(keys, 'run', travelled, seal(key, 'run', value))).toEqual({ kind: 'sealed' });
       }),
     );
   });
 
-  it('that is none is wrong, and never an error', () => {
+  it('fails verification without throwing when it is malformed', () => {
     const right = seal(key, 'run', 1);
     const wrong = [
       undefined,
@@ -79,14 +79,14 @@ describe('[F17] a seal', () => {
     for (const sealed of wrong) expect(verifySeal(keys, 'run', 1, sealed)).toEqual({ kind: 'wrong' });
   });
 
-  it('by a key that the ring lacks may be right', () => {
+  it('is reported as unknownKey when its key is not in the keyring', () => {
     const sealed = seal(parseSealKeys(second)[0], 'run', 1);
     expect(verifySeal(keys, 'run', 1, sealed)).toEqual({ kind: 'unknownKey', keyId: '20261129T101502Z' });
   });
 });
 
-describe('[F17] a sealer', () => {
-  it('looks for a key that it does not know where the keys are kept', async () => {
+describe('a sealer', () => {
+  it('reloads the keyring when it encounters an unknown key', async () => {
     const both = parseSealKeys({ ...first, ...second });
     const sealed = seal(both[0], 'run', 1);
     const sealer = createSealer({ current: () => keys, again: () => Promise.resolve(both) });
@@ -94,7 +94,7 @@ describe('[F17] a sealer', () => {
     expect(await createSealer(fixed(keys)).verify('run', 1, sealed)).toMatchObject({ kind: 'unknownKey' });
   });
 
-  it('goes on verifying what an older key has sealed, and finds what it has named', async () => {
+  it('still verifies seals and derives names with an older key', async () => {
     const before = createSealer(fixed(keys));
     const [sealed, [name]] = [before.seal('run', 1), before.digits({ uid: 'u' })];
     const after = createSealer(fixed(parseSealKeys({ ...first, ...second })));

@@ -47,7 +47,7 @@ const faults = (object: object, isStrategic = false) =>
     (fault) => `${fault.kind} ${fault.path.join('.')}`,
   );
 
-it('[F7] finds fields that a kind does not have, also in items of lists and in what holds itself', () => {
+it('finds unknown fields, including in list items and recursive schemas', () => {
   expect(
     faults({
       apiVersion: 'x',
@@ -63,7 +63,7 @@ it('[F7] finds fields that a kind does not have, also in items of lists and in w
   ]);
 });
 
-it('[F7] finds values of the wrong type', () => {
+it('finds values of the wrong type', () => {
   expect(
     faults({
       metadata: { labels: { a: 1, b: 'x' } },
@@ -79,7 +79,7 @@ it('[F7] finds values of the wrong type', () => {
   ]);
 });
 
-it('[F7] says nothing where several forms are allowed, of what is open, of nulls, and of values to come', () => {
+it('accepts union types, free-form fields, nulls and values that are not rendered yet', () => {
   expect(
     faults({
       metadata: null,

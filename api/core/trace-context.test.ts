@@ -4,7 +4,7 @@ import { readTraceContext, readTraceparent, writeTraceparent } from './trace-con
 const TRACE = '0af7651916cd43dd8448eb211c80319c';
 const SPAN = 'b7ad6b7169203331';
 
-it('reads what W3C Trace Context describes, and writes it again', () => {
+it('parses and formats W3C Trace Context headers', () => {
   const text = `00-${TRACE}-${SPAN}-01`;
   const parts = readTraceparent(text);
   expect(parts).toEqual({ traceId: TRACE, spanId: SPAN, flags: '01' });
@@ -15,7 +15,7 @@ it('reads what W3C Trace Context describes, and writes it again', () => {
   });
 });
 
-it('takes nothing else for one', () => {
+it('ignores a malformed traceparent or tracestate', () => {
   for (const text of [
     undefined,
     7,

@@ -18,7 +18,7 @@ const container = (securityContext: object): object => ({
 });
 const classOf = (object: object) => findEscalation(object as Record<string, unknown>)?.class;
 
-describe('an escalation', () => {
+describe('findEscalation', () => {
   it.each([
     ['RBAC', { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' }],
     ['RBAC', { apiVersion: 'rbac.authorization.k8s.io/v1beta1', kind: 'ClusterRoleBinding' }],
@@ -83,7 +83,7 @@ describe('an escalation', () => {
         spec: { steps: [{ pod: { hostNetwork: true, containers: [] } }] },
       },
     ],
-    // What another controller makes of it.
+    // Embedded objects that another controller creates.
     ['RBAC', wrapped({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: {} })],
     ['PrivilegedPods', wrapped(pod({ hostNetwork: true }))],
     [
@@ -119,18 +119,18 @@ describe('an escalation', () => {
     },
     { apiVersion: 'v1', kind: 'Pod' },
     wrapped({ apiVersion: 'v1', kind: 'ConfigMap', metadata: {} }),
-    // A reference.
+    // A reference, not an embedded object.
     {
       apiVersion: 'example.org/v1',
       kind: 'X',
       spec: { of: { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role' } },
     },
     {},
-  ])('is not %j', (object) => {
+  ])('finds no escalation in %j', (object) => {
     expect(classOf(object)).toBeUndefined();
   });
 
-  it('says where it stands, and takes a nest for what it costs to read once', () => {
+  it('reports the path, and reads deeply nested objects only once', () => {
     const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name: 'r' } };
     expect(findEscalation(wrapped(wrapped(role)) as Record<string, unknown>)?.why).toContain(
       'template.template',

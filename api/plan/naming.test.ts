@@ -24,17 +24,17 @@ describe('shorten', () => {
     expect(shorten('switch-dns', 63)).toBe('switch-dns');
   });
 
-  it('gives two long names with the same beginning different results [S6.3]', () => {
+  it('returns different results for long names with the same prefix [S6.3]', () => {
     const head = 'a'.repeat(80);
     expect(shorten(`${head}1`, 63)).not.toBe(shorten(`${head}2`, 63));
   });
 
-  it('tells names apart that differ only in case or in unsafe characters', () => {
+  it('distinguishes names that differ only in case or in unsafe characters', () => {
     const results = ['step-one', 'Step-One', 'step_one', 'step.one'].map((name) => shorten(name, 63));
     expect(new Set(results).size).toBe(4);
   });
 
-  it('gives a DNS label within the limit for any text', () => {
+  it('returns a DNS label within the limit for any string', () => {
     fc.assert(
       fc.property(fc.string({ maxLength: 300 }), fc.integer({ min: 8, max: 100 }), (text, max) => {
         const name = shorten(text, max);
@@ -46,7 +46,7 @@ describe('shorten', () => {
 });
 
 describe('labelValue', () => {
-  it('is valid for any text and keeps valid ones', () => {
+  it('returns a valid value for any string, and leaves valid values unchanged', () => {
     expect(labelValue('My.plan_1')).toBe('My.plan_1');
     expect(labelValue('')).toBe('');
     fc.assert(
@@ -59,11 +59,11 @@ describe('labelValue', () => {
 });
 
 describe('ids', () => {
-  it('takes the first eight characters of the kube-system uid', () => {
+  it('uses the first eight characters of the kube-system UID', () => {
     expect(clusterId('0f3c2b1a-9d8e-4c7b-a6f5-123456789012')).toBe('0f3c2b1a');
   });
 
-  it('keeps a workflow id readable and below 200 characters [S6.2]', () => {
+  it('keeps a workflow ID readable and within 200 characters [S6.2]', () => {
     const execution = {
       cluster: '0f3c2b1a',
       namespace: 'shop',
@@ -85,13 +85,13 @@ describe('ids', () => {
   });
 });
 
-describe('Subscriptions per cluster', () => {
-  it('are told apart by the namespace of the cluster', () => {
+describe('per-cluster Subscriptions', () => {
+  it('are distinguished by the cluster\'s namespace', () => {
     expect(childSubscriptionName('web', 'clusternet-a/site-1')).toBe('web--clusternet-a.site-1');
     expect(childSubscriptionName('web', 'a-b/c')).not.toBe(childSubscriptionName('web', 'a/b-c'));
   });
 
-  it('have names that Clusternet can gather state by, different for different clusters', () => {
+  it('have distinct names that are short enough for Clusternet to aggregate their status', () => {
     const long = childSubscriptionName('demo-app-db-migrate-subscription', 'clusternet-abcde/cluster-one');
     const other = childSubscriptionName('demo-app-db-migrate-subscription', 'clusternet-abcdf/cluster-one');
     expect(long.length).toBeLessThanOrEqual(57);
@@ -99,7 +99,7 @@ describe('Subscriptions per cluster', () => {
     expect(long).toMatch(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/);
   });
 
-  it('and what is kept for them have the cluster in their identity', () => {
+  it('include the cluster in their idempotency key and prior-state Secret name', () => {
     const at = { stage: 0, workflow: 1, action: 2, cluster: 'ns/a' };
     const key = idempotencyKey({ uid: 'u', at, direction: 'forward', round: 3 });
     expect(key).toBe('u/s0/w1/a2@ns/a/forward/3');
@@ -150,7 +150,7 @@ describe('fieldManager', () => {
     action: 'scale',
   };
 
-  it('[F5] names plan and action, and tells every place from any other [S3.46]', () => {
+  it('includes the plan and action names, and is unique for each position [S3.46]', () => {
     const digest = managerDigest(place);
     expect(digest).toMatch(/^[0-9a-f]{12}$/);
     expect(fieldManager({ planName: 'shop', actionName: 'scale', digest })).toBe(
@@ -167,7 +167,7 @@ describe('fieldManager', () => {
     expect(new Set([digest, ...others.map(managerDigest)]).size).toBe(others.length + 1);
   });
 
-  it('[F5] fits what the API server takes, for any names [S3.46]', () => {
+  it('is within the API server\'s limits for any names [S3.46]', () => {
     fc.assert(
       fc.property(
         fc.string({ maxLength: 300 }),

@@ -11,7 +11,7 @@ const configMap = (namespace: string | undefined): Record<string, unknown> => ({
 
 describe('without a policy', () => {
   const policy = policyFor('shop', []);
-  it('everything is allowed but for escalations', () => {
+  it('everything except escalations is allowed', () => {
     expect(policy.refuseObject(configMap('other'), 'Delete')).toBeUndefined();
     expect(policy.refuseHost('example.org', 443)).toBeUndefined();
     expect(policy.refuseCluster('10.0.0.1', 6443)).toBeUndefined();
@@ -21,7 +21,7 @@ describe('without a policy', () => {
 });
 
 describe('policies', () => {
-  it('are those that name the namespace, a prefix of it, or none', () => {
+  it('apply if they match the namespace by name or prefix, or do not restrict namespaces', () => {
     const allow: DRPolicySpec['allow'] = ['RBAC'];
     const allows = (namespaces: string[] | undefined): boolean =>
       policyFor('shop-a', [{ allow, ...(namespaces && { namespaces }) }]).refuseObject(role) === undefined;
@@ -37,9 +37,9 @@ describe('policies', () => {
     const policy = policyFor('shop', [{ kinds }]);
     expect(policy.refuseObject(configMap('shop'), 'Apply')).toBeUndefined();
     expect(policy.refuseObject(configMap('shop'), 'Delete')).toContain(
-      'plans of namespace shop may not delete v1 ConfigMap c in namespace shop',
+      'plans in namespace shop may not delete v1 ConfigMap c in namespace shop',
     );
-    // A step of something that was allowed.
+    // No operation: a step within an operation that was already allowed.
     expect(policy.refuseObject(configMap('shop'))).toBeUndefined();
     expect(policy.refuseObject(configMap('other'), 'Create')).toContain('may not create');
     const deployment = (namespace: string): Record<string, unknown> => ({
@@ -52,7 +52,7 @@ describe('policies', () => {
     expect(policy.refuseObject({ ...role, apiVersion: 'example.org/v1' }, 'Create')).toContain('may not');
   });
 
-  it('add up, and do not limit what none of them has a list of', () => {
+  it('are additive, and do not restrict a category that none of them lists', () => {
     const policy = policyFor('shop', [
       { hosts: ['a.example.org'] },
       { hosts: ['*.example.com:8443', '[fd00::1]:80', 'fd00::2'] },
@@ -75,19 +75,19 @@ describe('policies', () => {
       ['x.example.com', 443],
       ['fd00::1', 81],
     ] as const) {
-      expect(policy.refuseHost(host, port), host).toContain('none of the hosts that a DRPolicy allows');
+      expect(policy.refuseHost(host, port), host).toContain('is not among the hosts that a DRPolicy allows');
     }
     expect(policy.refuseAccount('anybody')).toBeUndefined();
     expect(policy.refuseCluster('10.0.0.1', 6443)).toBeUndefined();
   });
 
-  it('say which accounts, and that none means none', () => {
+  it('restrict service accounts, and an empty list allows none', () => {
     expect(policyFor('shop', [{ serviceAccounts: ['a'] }]).refuseAccount('a')).toBeUndefined();
     expect(policyFor('shop', [{ serviceAccounts: ['a'] }]).refuseAccount('b')).toContain(
-      'may act as a, and not as b',
+      'may act as a, but not as b',
     );
     expect(policyFor('shop', [{ serviceAccounts: [] }]).refuseAccount(undefined)).toContain(
-      'may act as none, and not as the controller',
+      'may act as none, but not as the controller',
     );
   });
 });

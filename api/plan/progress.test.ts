@@ -49,7 +49,7 @@ describe('closeStage', () => {
     pending: { reason: 'Interrupted', message: 'never begun' },
   };
 
-  it('brings every item into a terminal phase by allowed transitions and leaves ended ones alone', () => {
+  it('moves every item to a terminal phase by allowed transitions, and keeps the phase of finished items', () => {
     fc.assert(
       fc.property(stage, (before) => {
         const after = closeStage(before, closing);

@@ -19,8 +19,8 @@ const answered = (user: string, decision: 'Approve' | 'Reject' = 'Approve') => (
   verified: true,
 });
 
-describe('whether an answer counts', () => {
-  it('for approvers by user or group only', () => {
+describe('an approval answer', () => {
+  it('is accepted only from a listed user or group', () => {
     expect(refuseAnswer(state(), approve('alice'), 'carol')).toBeUndefined();
     expect(refuseAnswer(state(), approve('dave', ['ops']), 'carol')).toBeUndefined();
     expect(refuseAnswer(state(), approve('dave', ['dev']), 'carol')).toBe(
@@ -29,24 +29,24 @@ describe('whether an answer counts', () => {
     expect(refuseAnswer(state({ approvers: {} }), approve(''), 'carol')).toContain('not among');
   });
 
-  it('not for who asked for the run, unless that is allowed; rejecting always is', () => {
-    expect(refuseAnswer(state(), approve('alice'), 'alice')).toContain('may not approve it');
+  it('cannot approve the user\'s own execution unless that is allowed, but can always reject it', () => {
+    expect(refuseAnswer(state(), approve('alice'), 'alice')).toContain('cannot approve it');
     expect(refuseAnswer(state(), { ...approve('alice'), decision: 'Reject' }, 'alice')).toBeUndefined();
     expect(refuseAnswer(state({ excludeRequester: false }), approve('alice'), 'alice')).toBeUndefined();
-    expect(refuseAnswer(state(), approve('alice'), undefined)).toContain('is not known');
+    expect(refuseAnswer(state(), approve('alice'), undefined)).toContain('the requester of this execution is unknown');
   });
 
-  it('once for each person', () => {
+  it('is accepted only once per user', () => {
     const answers = [answered('alice')];
     expect(refuseAnswer(state({ answers }), approve('alice'), 'carol')).toBe("alice has already answered");
   });
 
-  it('from anybody where the installation does without verification', () => {
+  it('is accepted from any user if the installation does not verify identities', () => {
     expect(refuseAnswer(state(), approve('somebody', [], false), undefined)).toBeUndefined();
   });
 });
 
-it('needs the quorum to approve and one to reject', () => {
+it('approval needs the quorum, and rejection needs one answer', () => {
   expect(outcomeOf(state())).toBeUndefined();
   expect(outcomeOf(state({ answers: [answered('alice')] }))).toBeUndefined();
   expect(outcomeOf(state({ answers: [answered('alice'), answered('bob')] }))).toBe('Approved');
@@ -61,11 +61,11 @@ it.each([
   ['looks\ngood', { comment: 'looks\ngood' }],
   ['true story', { comment: 'story' }],
   ['0/1/2x', { comment: '0/1/2x' }],
-])('reads %j', (text, expected) => {
+])('parses %j', (text, expected) => {
   expect(readAnswer(text)).toEqual(expected);
 });
 
-describe('which approval is meant', () => {
+describe('findPending', () => {
   const stage = (...phases: string[]): StageStatus => ({
     name: 's',
     phase: 'Running',
@@ -83,7 +83,7 @@ describe('which approval is meant', () => {
     ],
   });
 
-  it('is the one that waits, or the one that is named', () => {
+  it('selects the only pending approval, or the one at the given position', () => {
     expect(findPending([stage('Succeeded', 'Running', 'Pending')], undefined)).toMatchObject({ at: '0/0/1' });
     expect(findPending([stage('Running', 'Running')], '0/0/1')).toMatchObject({ action: { name: 'a1' } });
     expect(findPending([stage('Running', 'Running')], undefined)).toEqual({

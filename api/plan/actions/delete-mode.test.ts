@@ -31,8 +31,8 @@ const approval = (name: string): Action => ({
 const names = (actions: Action[]): string[] | undefined =>
   deriveDeletion({ actions })?.spec.actions.map((action) => action.name);
 
-describe('mode Delete', () => {
-  it('takes apart in reverse order what a workflow creates and applies [S1.20]', () => {
+describe('Delete mode', () => {
+  it('deletes the objects that a workflow creates and applies, in reverse order [S1.20]', () => {
     const derived = deriveDeletion({
       failurePolicy: 'Continue',
       actions: [
@@ -61,7 +61,7 @@ describe('mode Delete', () => {
     });
   });
 
-  it('deletes per cluster what was written per cluster', () => {
+  it('deletes per cluster if the action writes per cluster', () => {
     const spread = { clusterExecutionMode: 'PerCluster', waitReady: true, maxConcurrentClusters: 2 };
     expect(deriveDeletion({ actions: [subscription('app', spread)] })?.spec.actions).toEqual([
       {
@@ -73,20 +73,20 @@ describe('mode Delete', () => {
     ]);
   });
 
-  it('reverses the order in which a graph runs, not that of the list', () => {
+  it('reverses the dependency order of a graph, not the list order', () => {
     expect(names([subscription('late', { dependsOn: ['early'] }), subscription('early')])).toEqual([
       'delete-late',
       'delete-early',
     ]);
   });
 
-  it('leaves a workflow alone that defines its deletion, or may', () => {
+  it('does not change a workflow that defines, or might define, its own deletion', () => {
     const removal = subscription('remove', { when: 'mode == "delete"' }, 'Delete');
     expect(names([subscription('app'), removal])).toBeUndefined();
     expect(names([subscription('app', {}, '$(params.operation)')])).toBeUndefined();
   });
 
-  it('keeps approvals first and hooks in their place, and leaves out what it cannot take back [S1.20]', () => {
+  it('keeps approvals first and hooks in place, and skips actions that it cannot reverse [S1.20]', () => {
     const derived = deriveDeletion({
       actions: [
         http('switch'),
@@ -107,7 +107,7 @@ describe('mode Delete', () => {
     expect(derived?.spec.actions.every((action) => action.dependsOn === undefined)).toBe(true);
   });
 
-  it('never gives a name twice', () => {
+  it('generates unique action names', () => {
     expect(names([subscription('app'), subscription('delete-app')])).toEqual([
       'delete-delete-app',
       'delete-app-2',
@@ -134,7 +134,7 @@ describe('a snapshot', () => {
     return result.stages[0]?.workflows[0]?.actions.map((action) => [action.name, action.skip?.reason]);
   };
 
-  it('holds what mode Delete runs, whatever the left-out actions read', () => {
+  it('contains the actions for Delete mode, regardless of the outputs that skipped actions read', () => {
     const actions = [
       subscription('app'),
       http('tell', { http: { url: 'https://x/{{ .outputs.app.phase }}' } }),
@@ -149,7 +149,7 @@ describe('a snapshot', () => {
     ]);
   });
 
-  it('marks hooks of other modes, and warns where a mode is asked for and none is set', () => {
+  it('skips hooks of other modes, and warns if a mode is needed but not set', () => {
     const actions = [
       http('a', { hookType: 'pre-install' }),
       http('b', { hookType: 'pre-delete' }),
@@ -170,7 +170,7 @@ describe('a snapshot', () => {
     expect(modeWarnings(take('Install', actions))).toEqual([]);
   });
 
-  it('gives the mode as a parameter, in lower case', () => {
+  it('provides the mode as a lowercase parameter', () => {
     const actions = [http('a', { http: { url: 'https://x.example/$(params.mode)' } })];
     const result = compileRun({ snapshot: take('Upgrade', actions) });
     expect(result.ok && result.stages[0]?.workflows[0]?.actions[0]?.body?.params).toEqual({
@@ -179,7 +179,7 @@ describe('a snapshot', () => {
     expect(compileRun({ snapshot: take(undefined, actions) }).ok).toBe(false);
   });
 
-  it('lets what comes later by its hook read what comes before', () => {
+  it('lets an action read the outputs of actions that precede it in hook order', () => {
     const reads = (name: string, of: string, more: Partial<Action> = {}) =>
       http(name, { http: { url: `https://x.example/{{ .outputs.${of}.phase }}` }, ...more });
     const pre = http('pre', { hookType: 'pre-install' });

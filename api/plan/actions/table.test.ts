@@ -23,30 +23,30 @@ describe('the table of action types', () => {
     expect(new Set(fields).size).toBe(new Set(ACTION_TYPES.map((type) => descriptorOf(type).schema)).size);
   });
 
-  it('has what workflow code reads of it', () => {
+  it('matches the traits that workflow code reads', () => {
     for (const type of ACTION_TYPES) expect(traitsOf(type)).toEqual(descriptorOf(type).traits ?? {});
     expect(traitsOf('Untold')).toEqual({});
     expect(ACTIVITY_TYPES).toEqual(ACTION_TYPES.filter((type) => !isStepType(type)));
   });
 
-  it('does not know what is no type, whatever it is called', () => {
+  it('finds no descriptor for an unknown type, whatever its name', () => {
     for (const name of ['Untold', 'http', '', 'constructor', '__proto__', undefined]) {
       expect(findDescriptor(name)).toBeUndefined();
     }
   });
 
-  it('has the names of activities that runs of earlier releases ask for', () => {
+  it('keeps the activity names that runs of earlier releases schedule', () => {
     const names = 'http job localization globalization helmChart subscription kubernetesResource wait notify';
     expect(ACTION_ACTIVITIES).toEqual(expect.arrayContaining(names.split(' ')));
     expect(ACTION_ACTIVITIES).toHaveLength(ACTIVITY_TYPES.length);
     expect(WAIT_ACTIVITIES).toContain('wait');
   });
 
-  it('does not compile without what a type must say', () => {
+  it('does not compile if a type omits a required declaration', () => {
     const { preflight: _, ...unsaid } = toy;
-    // @ts-expect-error what a preflight does is not said
+    // @ts-expect-error the preflight behavior is not declared
     const forgotten: ActionDescriptor<Toy> = unsaid;
-    // @ts-expect-error workflow code is not told that it waits
+    // @ts-expect-error the isWait trait is not listed for workflow code
     const untold: Particular<typeof ACTIONS & { Untold: { traits: { isWait: true } } }> = PARTICULAR;
     const told: Particular<typeof ACTIONS & { Untold: typeof toy }> = PARTICULAR;
     expect([forgotten, untold, told]).toHaveLength(3);

@@ -9,7 +9,7 @@ const item = (name: string, hook?: 'pre' | 'post', dependsOn?: string[]): Ranked
 });
 
 describe('hooks', () => {
-  it('are taken apart; what is none is none', () => {
+  it('are parsed into position and mode, and invalid hook types are ignored', () => {
     expect(hookOf({ hookType: 'pre-install' })).toEqual({ position: 'pre', mode: 'Install' });
     expect(hookOf({ hookType: 'post-rollback' })).toEqual({ position: 'post', mode: 'Rollback' });
     for (const hookType of ['', 'test', 'pre-', 'Pre-Install', undefined])
@@ -32,19 +32,19 @@ describe('hooks', () => {
 });
 
 describe('order', () => {
-  it('of a list is pre hooks, the others, post hooks', () => {
+  it('of a list is pre hooks, then regular actions, then post hooks', () => {
     const list = [item('after', 'post'), item('a'), item('first', 'pre'), item('b'), item('second', 'pre')];
     expect(sequenceOf(list)).toEqual([2, 4, 1, 3, 0]);
     expect(waitsOf(list)).toEqual({ graph: false, needs: [[3], [4], [], [1], [2]] });
   });
 
-  it('of a graph is what depends on what', () => {
+  it('of a graph follows the dependencies', () => {
     const list = [item('z', undefined, ['y']), item('y'), item('hook', 'post')];
     expect(waitsOf(list)).toEqual({ graph: true, needs: [[1], [], []] });
     expect(topologicalOrder(list)).toEqual([1, 2, 0]);
   });
 
-  it('is told of a cycle too, which is reported elsewhere', () => {
+  it('is defined even for a cycle, which is reported elsewhere', () => {
     expect(topologicalOrder([item('a', undefined, ['b']), item('b', undefined, ['a'])])).toEqual([0, 1]);
   });
 });
