@@ -93,7 +93,7 @@ describe('defaults', () => {
     });
   });
 
-  it('gives stages the policy of the plan unless they have their own [S4.9]', () => {
+  it('gives stages the plan\'s failure policy unless they set their own [S4.9]', () => {
     const stages: DRPlanSpec['stages'] = [
       { name: 'x', parallel: true, workflows: [{ workflowRef: { name: 'w' } }] },
       { name: 'y', failurePolicy: 'FailFast', workflows: [{ workflowRef: { name: 'w' } }] },
@@ -102,7 +102,7 @@ describe('defaults', () => {
     expect(result.stages.map((stage) => stage.failurePolicy)).toEqual(['Continue', 'FailFast']);
   });
 
-  it('reads durations, a multiplier written as text, and limit 0', () => {
+  it('parses durations, a multiplier written as a string, and a limit of 0', () => {
     const action = {
       ...http('a'),
       timeout: '1m30s',
@@ -117,7 +117,7 @@ describe('defaults', () => {
   });
 });
 
-describe('retry of Jobs', () => {
+describe('Job retries', () => {
   const job = (retryPolicy?: Action['retryPolicy']): Action => ({
     name: 'j',
     type: 'Job',
@@ -131,7 +131,7 @@ describe('retry of Jobs', () => {
     [{ limit: 3, interval: '5s', backoffMultiplier: 2 }, undefined],
     [{ limit: 2, interval: '5s', backoffMultiplier: '2.0' }, true],
     [{ limit: 3, interval: '10s' }, true],
-  ])('policy %o decides about failed Jobs: %s', (policy, rerun) => {
+  ])('policy %o sets rerunJob to %s', (policy, rerun) => {
     expect(actionsOf(compiled({ actions: [job(policy)] }))[0]?.retry.rerunJob).toBe(rerun);
   });
 });
@@ -156,7 +156,7 @@ describe('capture', () => {
     expect(actionsOf(result)[0]).toMatchObject({ capture, rollback: { type: 'HTTP' } });
   });
 
-  it('refuses an operation that parameters make wrong [S3.53]', () => {
+  it('rejects an operation that is invalid after parameters are substituted [S3.53]', () => {
     const { rollback: _, ...bare } = resource('$(params.op)');
     const op = (value: string): Parameter[] => [{ name: 'op', value }];
     expect(reasons({ actions: [bare], params: op('Apply') })).toEqual([]);
@@ -171,7 +171,7 @@ describe('capture', () => {
 });
 
 describe('parameters', () => {
-  it('merges workflow, plan, stage and execution, and hands out only what an action uses', () => {
+  it('merges workflow, plan, stage and execution values, and passes an action only those that it uses', () => {
     const parts: Parts = {
       actions: [http('a', 'https://x/{{ .params.one }}/$(params.two)'), http('b')],
       workflow: {
@@ -191,7 +191,7 @@ describe('parameters', () => {
     expect(resolveBody(snapshot(parts), { stage: 0, workflow: 0, action: 0 })).toEqual(a?.body);
   });
 
-  it('hands out what only the rollback or the condition uses', () => {
+  it('passes parameters that only the rollback or the condition uses', () => {
     const action: Action = {
       ...http('a'),
       when: 'params.go == "yes"',
@@ -207,7 +207,7 @@ describe('parameters', () => {
     expect({ ...actionsOf(result)[0]?.body?.params }).toEqual({ go: 'yes', back: 'b' });
   });
 
-  it('fails before any action runs: missing, wrongly typed, undefined [S2.10]', () => {
+  it('rejects missing, mistyped and undefined parameters before any action runs [S2.10]', () => {
     expect(reasons({ workflow: { parameters: [{ name: 'x', required: true }] } })).toEqual([
       'MissingParameter',
     ]);
@@ -248,7 +248,7 @@ describe('outputs', () => {
     ...(dependsOn && { dependsOn }),
   });
 
-  it('names the actions whose outputs are read', () => {
+  it('lists the actions whose outputs are read', () => {
     expect(actionsOf(compiled({ actions: [http('source'), reader()] }))[1]?.uses).toEqual(['source']);
     const when = { ...http('b'), when: 'outputs.source.phase == "Succeeded"' };
     expect(actionsOf(compiled({ actions: [http('source'), when] }))[1]?.uses).toEqual(['source']);
@@ -258,7 +258,7 @@ describe('outputs', () => {
     }
   });
 
-  it('refuses outputs of unknown and of later actions [S2.10]', () => {
+  it('rejects references to outputs of unknown or later actions [S2.10]', () => {
     expect(reasons({ actions: [reader()] })).toEqual(['UndefinedOutput']);
     expect(reasons({ actions: [reader(), http('source')] })).toEqual(['UndefinedOutput']);
     expect(reasons({ actions: [reader(['source']), http('source')] })).toEqual([]);
@@ -270,7 +270,7 @@ describe('outputs', () => {
     );
   });
 
-  it('lets a rollback read its own action', () => {
+  it('lets a rollback read the outputs of its own action', () => {
     const action: Action = {
       ...http('a'),
       rollback: { http: { url: 'https://x/{{ .outputs.a.httpResponse.body }}' } },
@@ -280,7 +280,7 @@ describe('outputs', () => {
 });
 
 describe('bodies', () => {
-  it('stay out of the run when they are too large in sum [S6.14]', () => {
+  it('are not inlined when their total size is too large [S6.14]', () => {
     const actions = [http('a', `https://x/${'y'.repeat(600)}`), http('b', `https://x/${'y'.repeat(600)}`)];
     expect(actionsOf(compiled({ actions }, 2000)).map((action) => action.body !== undefined)).toEqual([
       true,
@@ -292,7 +292,7 @@ describe('bodies', () => {
     ]);
   });
 
-  it('count what conditions of stages take along', () => {
+  it('share the size limit with the parameters of stage conditions', () => {
     const spec = {
       globalParams: [{ name: 'big', value: 'x'.repeat(3000) }],
       stages: [{ name: 'one', when: "params.big != ''", workflows: [{ workflowRef: { name: 'w' } }] }],
@@ -303,7 +303,7 @@ describe('bodies', () => {
     expect(carried(3050)).toEqual([false]);
   });
 
-  it('[F3] do not make way for conditions that are too large by themselves: these are read from the snapshot', () => {
+  it('stay inline when condition parameters alone exceed the limit and are read from the snapshot instead', () => {
     const spec = {
       globalParams: [{ name: 'big', value: 'x'.repeat(3000) }],
       stages: [{ name: 'one', when: "params.big != ''", workflows: [{ workflowRef: { name: 'w' } }] }],
@@ -314,7 +314,7 @@ describe('bodies', () => {
     expect(result.stages[0]?.whenParams).toBeUndefined();
   });
 
-  it('stay out when they carry a secret [S6.14]', () => {
+  it('are not inlined when they contain a secret [S6.14]', () => {
     const secret: Action = {
       name: 's',
       type: 'KubernetesResource',
@@ -334,7 +334,7 @@ describe('bodies', () => {
 });
 
 describe('refusals', () => {
-  it('names a workflow that is not there', () => {
+  it('reports a missing workflow', () => {
     const value = snapshot({});
     value.workflows = {};
     const result = compileRun({ snapshot: value });
@@ -344,7 +344,7 @@ describe('refusals', () => {
     });
   });
 
-  it('refuses more actions than a run may have', () => {
+  it('rejects a run that exceeds the action limit', () => {
     const actions = Array.from({ length: 1500 }, (_, index) => http(`a${index}`));
     const use = { workflowRef: { name: 'w' } };
     expect(reasons({ actions, plan: { stages: [{ name: 's', workflows: [use, use] }] } })).toEqual([
@@ -354,7 +354,7 @@ describe('refusals', () => {
   });
 });
 
-describe('waits for a time', () => {
+describe('timed waits', () => {
   const wait = (duration: string, more: Partial<Action> = {}): Action => ({
     name: 'pause',
     type: 'Wait',
@@ -364,7 +364,7 @@ describe('waits for a time', () => {
   const step = (action: Action): unknown =>
     actionsOf(compiled({ actions: [http('a'), action], params: [{ name: 'ttl', value: '90s' }] }))[1]?.step;
 
-  it('are timers, whose length is known unless an output or a condition decides', () => {
+  it('compile to timers, with a known duration unless they depend on an output or a condition', () => {
     expect(step(wait('5s'))).toEqual({ kind: 'timer', ms: 5000 });
     expect(step(wait('{{ .params.ttl }}'))).toEqual({ kind: 'timer', ms: 90_000 });
     expect(step(wait('{{ .outputs.a.httpResponse.body }}'))).toEqual({ kind: 'timer' });
@@ -372,14 +372,14 @@ describe('waits for a time', () => {
     expect(step(http('b'))).toBeUndefined();
   });
 
-  it('can stand in a rollback', () => {
+  it('can be used in a rollback', () => {
     const action = { ...http('b'), rollback: { type: 'Wait', wait: { duration: '5s' } } };
     const [, compiledAction] = actionsOf(compiled({ actions: [http('a'), action] }));
     expect(compiledAction?.step).toBeUndefined();
     expect(compiledAction?.rollback).toMatchObject({ type: 'Wait', step: { kind: 'timer', ms: 5000 } });
   });
 
-  it('are refused before anything runs when a parameter makes them no duration', () => {
+  it('are rejected before the run starts if a parameter is not a valid duration', () => {
     const actions = [wait('{{ .params.ttl }}')];
     expect(reasons({ actions, params: [{ name: 'ttl', value: 'soon' }] })).toEqual(['InvalidField']);
   });

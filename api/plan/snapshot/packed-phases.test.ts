@@ -5,8 +5,8 @@ import { arePacked, packPhases, unpackPhases } from './packed-phases.js';
 const PHASES = ['Pending', 'Running', 'Succeeded', 'Failed', 'Skipped'];
 const namesOf = (count: number): string[] => Array.from({ length: count }, (_, index) => `a-${index}`);
 
-describe('[F3] packed phases', () => {
-  it('are a few characters for a run that goes in order, and one for each action at worst', () => {
+describe('packed phases', () => {
+  it('take a few characters for a sequential run, and at most one character per action', () => {
     const inOrder = [
       ...Array<string>(1200).fill('Succeeded'),
       'Running',
@@ -17,7 +17,7 @@ describe('[F3] packed phases', () => {
     expect(packPhases(mixed)).toHaveLength(2000);
   });
 
-  it('come back as they were, whatever they are', () => {
+  it('round-trip for any phases', () => {
     const phase = fc.oneof(
       { weight: 9, arbitrary: fc.constantFrom(...PHASES) },
       fc.string(),
@@ -33,13 +33,13 @@ describe('[F3] packed phases', () => {
   });
 
   it.each(['', 'S', 'S3', 'S0', 'X2', 'S1x', 's2', 'S99999999999'])(
-    'of two actions are not "%s"',
+    'of two actions cannot be unpacked from "%s"',
     (packed) => {
-      expect(() => unpackPhases(packed, namesOf(2))).toThrow('do not fit 2 names');
+      expect(() => unpackPhases(packed, namesOf(2))).toThrow('do not match 2 names');
     },
   );
 
-  it('are used only where names would take long', () => {
+  it('are used only when the names would take too much space', () => {
     expect(arePacked(namesOf(20))).toBe(false);
     expect(arePacked(namesOf(100))).toBe(true);
     expect(arePacked(Array.from({ length: 12 }, (_, index) => `${'n'.repeat(90)}${index}`))).toBe(true);

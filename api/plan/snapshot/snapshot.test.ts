@@ -56,7 +56,7 @@ describe('snapshot parts', () => {
     expect(decodeSnapshot(parts, digest)).toEqual(value);
   });
 
-  it('splits a large one into parts below the limit, which join in any order', () => {
+  it('splits a large snapshot into parts below the limit, which can be joined in any order', () => {
     const value = snapshot(randomBytes(2 * 1024 * 1024).toString('base64'));
     const { parts, digest } = encoded(value);
     expect(parts.length).toBeGreaterThan(1);
@@ -64,12 +64,12 @@ describe('snapshot parts', () => {
     expect(decodeSnapshot([...parts].reverse(), digest)).toEqual(value);
   });
 
-  it('refuses more than 8 MiB and says what to do [S5.20]', () => {
+  it('rejects a snapshot larger than 8 MiB [S5.20]', () => {
     const result = encodeSnapshot(snapshot('x'.repeat(9 * 1024 * 1024)));
     expect(result).toMatchObject({ ok: false, problem: { reason: 'SnapshotTooLarge' } });
   });
 
-  it('refuses changed content, missing parts and foreign objects', () => {
+  it('rejects modified content, missing parts and unrelated objects', () => {
     const { parts, digest } = encoded(snapshot('a'));
     expect(() => decodeSnapshot([{ encoding: 'json', snapshot: snapshot('b') }], digest)).toThrow(/SHA-256/);
     expect(() => decodeSnapshot([{ foo: 1 }], digest)).toThrow(/unreadable/);
@@ -79,7 +79,7 @@ describe('snapshot parts', () => {
   });
 });
 
-describe('managers of fields', () => {
+describe('field managers', () => {
   const use = { workflowRef: { name: 'w' } };
   const taken = (stages: { name: string; workflows: object[] }[]): Snapshot => {
     const value = snapshot('kind: ConfigMap');
@@ -88,7 +88,7 @@ describe('managers of fields', () => {
   const manager = (value: Snapshot, stage: number, workflow: number): string | undefined =>
     resolveBody(value, { stage, workflow, action: 0 }).manager;
 
-  it('[F5] are the same wherever the stage stands, and differ between two uses of a workflow', () => {
+  it('do not depend on the stage\'s position, and differ between two uses of a workflow', () => {
     const before = taken([{ name: 's', workflows: [use, use] }]);
     const after = taken([
       { name: 'new', workflows: [use] },
@@ -100,7 +100,7 @@ describe('managers of fields', () => {
     expect(new Set([manager(after, 0, 0), manager(after, 1, 1), manager(after, 1, 2)]).size).toBe(3);
   });
 
-  it('[F5] are given to what writes objects only', () => {
+  it('are assigned only to actions that write objects', () => {
     const value = snapshot('');
     const actions = [
       { name: 'call', type: 'HTTP', http: { url: 'https://x/' } },
@@ -142,7 +142,7 @@ describe('takeSnapshot', () => {
     spec: { actions: [{ name: 'a', type: 'HTTP', http: { url: 'https://x' } }] },
   };
 
-  it('looks references up in the plan namespace unless they name another, and lists what is missing', () => {
+  it('resolves references in the plan\'s namespace by default, and lists missing workflows', () => {
     const { snapshot: taken, missing } = takeSnapshot({
       plan,
       execution,

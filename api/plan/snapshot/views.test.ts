@@ -37,37 +37,37 @@ const http = (name: string, more: Partial<Action> = {}): Action => ({
   http: { url: 'https://x' },
   ...more,
 });
-/** What an action reads, as it is compiled. */
+/** Returns the outputs and phases that an action reads, as the compiler computes them. */
 const readsIn = (action: Action): Pick<ActionInput, 'reads' | 'undoReads' | 'rollback'> =>
   readsOf(mentionsOf(action, ''), action);
 const seen = (action: Action, statuses: readonly ActionStatus[] = STATUSES, self = -1) =>
   viewsOf(readsIn(action), statuses, self);
 
-describe('[F3] a task shows [S6.10]', () => {
+describe('a task carries [S6.10]', () => {
   it.each<[string, Partial<Action>, object]>([
-    ['nothing where nothing is read', {}, { outputs: {}, phases: {} }],
+    ['nothing if nothing is read', {}, { outputs: {}, phases: {} }],
     [
-      'the phase where the phase is read',
+      'the phase if the phase is read',
       { when: 'outputs["many"].phase == "Succeeded"' },
       { outputs: { many: { phase: 'Succeeded' } }, phases: {} },
     ],
     [
-      'the phase where it is asked whether an action is there',
+      'the phase if the condition tests whether an action exists',
       { when: 'has(outputs.many) && "asked" in outputs' },
       { outputs: { many: { phase: 'Succeeded' }, asked: { phase: 'Succeeded' } }, phases: {} },
     ],
     [
-      'phases that are named',
+      'the phases that are referenced by name',
       { when: 'phases.many == "Succeeded"' },
       { outputs: {}, phases: { many: 'Succeeded' } },
     ],
     [
-      'the field that a placeholder names',
+      'the field that a placeholder references',
       { http: { url: 'https://x/{{ .outputs.asked.httpResponse.statusCode }}' } },
       { outputs: { asked: { phase: 'Succeeded', httpResponse: { statusCode: 200 } } }, phases: {} },
     ],
     [
-      'one item of a list, in its place',
+      'a single list item, at its original index',
       { when: 'outputs.many.resourceRefs[2].name == "made-2"' },
       {
         outputs: { many: { phase: 'Succeeded', resourceRefs: [null, null, { name: 'made-2' }] } },
@@ -75,12 +75,12 @@ describe('[F3] a task shows [S6.10]', () => {
       },
     ],
     [
-      'a list that is gone through, and no other',
+      'the list that is iterated, and no other',
       { when: 'outputs.many.created.exists(r, r.name == "made-9")' },
       { outputs: { many: { phase: 'Succeeded', created: refs } }, phases: {} },
     ],
     [
-      'phases of all where a condition goes through them',
+      'all phases if a condition iterates over them',
       { when: "!phases.exists(n, phases[n] == 'Failed')" },
       {
         outputs: { many: { phase: 'Succeeded' }, asked: { phase: 'Succeeded' }, later: { phase: 'Pending' } },
@@ -88,7 +88,7 @@ describe('[F3] a task shows [S6.10]', () => {
       },
     ],
     [
-      'what a condition reads of each',
+      'the fields that a condition reads from every action',
       { when: 'outputs.exists(n, outputs[n].httpResponse.statusCode == 200)' },
       {
         outputs: {
@@ -103,7 +103,7 @@ describe('[F3] a task shows [S6.10]', () => {
     expect(seen(http('reader', more))).toEqual(views);
   });
 
-  it('not the action itself, except to its own rollback', () => {
+  it('the action\'s own status only for its rollback', () => {
     const action = http('asked', {
       when: 'phases.all(n, phases[n] == "Succeeded")',
       rollback: { type: 'HTTP', http: { url: 'https://x/{{ .outputs.asked.httpResponse.body }}' } },
@@ -115,7 +115,7 @@ describe('[F3] a task shows [S6.10]', () => {
     });
   });
 
-  it('to an undo what the action itself goes by, and not what its condition asked for', () => {
+  it('for an undo, the outputs that the action uses, but not those that its condition reads', () => {
     const action: Action = {
       name: 'x',
       type: 'KubernetesResource',
@@ -130,7 +130,7 @@ describe('[F3] a task shows [S6.10]', () => {
     });
   });
 
-  it('to what an earlier release has begun all that it names', () => {
+  it('for a run started by an earlier release, all outputs of the referenced actions', () => {
     expect(viewsOf({ uses: ['asked'] }, STATUSES, 0)).toEqual({
       outputs: { asked: { phase: 'Succeeded', ...asked.outputs } },
       phases: { asked: 'Succeeded' },
@@ -142,7 +142,7 @@ describe('[F3] a task shows [S6.10]', () => {
     ]);
   });
 
-  it('names of what is there where a placeholder names what is not', () => {
+  it('the names of existing outputs if a placeholder references a missing one', () => {
     const action = http('reader', { http: { url: '{{ .outputs.asked.httpResponse.stat }}' } });
     const scope = { params: {}, planName: '', executionName: '', operation: '' };
     const render = (): string =>
@@ -152,7 +152,7 @@ describe('[F3] a task shows [S6.10]', () => {
   });
 });
 
-describe('[F3] many actions', () => {
+describe('with many actions or stages', () => {
   const count = 2000;
   const names = Array.from({ length: count }, (_, index) => `action-${String(index).padStart(4, '0')}`);
   const action = (name: string): Action => http(name, { when: "!phases.exists(n, phases[n] == 'Failed')" });
@@ -161,7 +161,7 @@ describe('[F3] many actions', () => {
     workflows: { 'ns/w': { spec: { actions: names.map(action) } } },
   } as unknown as Snapshot;
 
-  it('send their phases by position, in hardly more than a task without', () => {
+  it('action phases are sent by position, which adds almost nothing to the task', () => {
     const statuses = names.map((name, index): ActionStatus => ({
       name,
       phase: index < 1200 ? 'Succeeded' : index === 1200 ? 'Running' : 'Pending',
@@ -176,13 +176,13 @@ describe('[F3] many actions', () => {
     expect(outputs['action-0003']).toEqual({ phase: 'Succeeded' });
   });
 
-  it('are not listed in each, so that a worker of an earlier release leaves them to one of this', () => {
+  it('actions do not list each other, so workers of an earlier release leave the task to a current worker', () => {
     const actions = names.map(action);
     expect(outputsUsed(readsIn(actions[3]!), actions[3]!, actions)).toBeUndefined();
     expect(outputsUsed(readsIn(actions[3]!), actions[3]!, actions.slice(0, 4))).toEqual(names.slice(0, 3));
   });
 
-  it('of a plan send the phases of stages likewise', () => {
+  it('stage phases are also sent by position', () => {
     const stages = Array.from({ length: 200 }, (_, index) => ({
       name: `stage-${index}`,
       phase: 'Succeeded',
@@ -200,7 +200,7 @@ describe('[F3] many actions', () => {
   });
 });
 
-it('[F3] tells which actions of a batch another one reads', () => {
+it('readsAny detects whether an action reads any action in a batch', () => {
   const reader = readsIn(http('r', { when: 'phases.a == "Succeeded" && outputs.b.phase == "Failed"' }));
   expect(readsAny(reader, new Set(['a']))).toBe(true);
   expect(readsAny(reader, new Set(['b']))).toBe(true);
@@ -210,7 +210,7 @@ it('[F3] tells which actions of a batch another one reads', () => {
   expect(readsAny({ uses: ['c'] }, new Set(['c']))).toBe(true);
 });
 
-describe('[F3] a condition says the same', () => {
+describe('a condition', () => {
   const field = fc.constantFrom('httpResponse', 'resourceRefs', 'resourceRef', 'created', 'nothing');
   const leaf = fc.constantFrom(
     '.statusCode == 200',
@@ -262,7 +262,7 @@ describe('[F3] a condition says the same', () => {
   });
   const scope = { params: {}, runMode: 'Planned', operation: 'Execute' };
 
-  it('over what it reads as over everything', () => {
+  it('evaluates the same on the reduced views as on all outputs', () => {
     fc.assert(
       fc.property(condition, fc.array(status, { minLength: 3, maxLength: 3 }), (when, found) => {
         const statuses = found.map((one, index): ActionStatus => {

@@ -7,7 +7,7 @@ const reasons = (problems: { reason: string; path: string; severity: string }[])
   problems.map(({ severity, reason, path }) => `${severity} ${reason} ${path}`);
 
 describe('mergeParameters', () => {
-  test('the highest level that gives a value wins, and default counts as a value in every level [S2.1]', () => {
+  test('the highest level that sets a value wins, and a default counts as a value at every level [S2.1]', () => {
     const { values, problems } = mergeParameters(
       {
         workflow: [
@@ -31,7 +31,7 @@ describe('mergeParameters', () => {
     expect(problems).toEqual([]);
   });
 
-  test('an empty string is a value and overrides, an entry without value and default does not [S2.1]', () => {
+  test('an empty string overrides lower levels, but an entry with neither value nor default does not [S2.1]', () => {
     const { values } = mergeParameters(
       { workflow: [{ name: 'a', default: 'x' }], plan: [{ name: 'a', value: '' }], stage: [{ name: 'a' }] },
       { at },
@@ -43,7 +43,7 @@ describe('mergeParameters', () => {
     ['no value', [{ name: 'a', required: true }]],
     ['an empty value', [{ name: 'a', required: true, default: '' }]],
     ['an empty number', [{ name: 'a', required: true, type: 'number' as const, default: '' }]],
-  ])('required with %s warns in a plan and is an error at the start [S2.2]', (_case, workflow) => {
+  ])('a required parameter with %s is a warning in a plan and an error at start [S2.2]', (_case, workflow) => {
     expect(reasons(mergeParameters({ workflow }, { at: 'plan' }).problems)).toEqual([
       'warning MissingParameter spec.parameters[0]',
     ]);
@@ -52,7 +52,7 @@ describe('mergeParameters', () => {
     ]);
   });
 
-  test('[F26] values take the declared type, which is string where none is [S2.3]', () => {
+  test('values are converted to the declared type, which defaults to string [S2.3]', () => {
     const { values, problems } = mergeParameters(
       {
         workflow: [
@@ -80,7 +80,7 @@ describe('mergeParameters', () => {
     ['number', true],
     ['boolean', 'yes'],
     ['boolean', 1],
-  ] as const)('a value that is no %s is refused: %j [S2.3]', (type, value) => {
+  ] as const)('a value that is not a %s is rejected: %j [S2.3]', (type, value) => {
     const { values, problems } = mergeParameters(
       { workflow: [{ name: 'x', type }], stage: [{ name: 'x', value }] },
       { at, paths: { stage: 'spec.stages[0].workflows[1].params' } },
@@ -91,7 +91,7 @@ describe('mergeParameters', () => {
     expect(problems[0]?.message).toContain(JSON.stringify(value));
   });
 
-  test('the workflow decides the type, not who gives the value', () => {
+  test('the workflow determines the type, not the level that sets the value', () => {
     const { values } = mergeParameters(
       { workflow: [{ name: 'x', type: 'number' }], plan: [{ name: 'x', type: 'string', value: '7' }] },
       { at },
@@ -99,7 +99,7 @@ describe('mergeParameters', () => {
     expect(values).toEqual({ x: 7 });
   });
 
-  test('a parameter that only the plan declares has the type of the plan', () => {
+  test('a parameter that only the plan declares has the type that the plan declares', () => {
     const { values } = mergeParameters(
       { workflow: [], plan: [{ name: 'x', type: 'boolean', value: 'false' }] },
       { at },
@@ -117,7 +117,7 @@ describe('mergeParameters', () => {
     const check = (entry: Parameter) =>
       reasons(mergeParameters({ workflow: [], plan: [entry] }, { at }).problems);
 
-    test('is a value that is not known yet: it satisfies required, hides lower ones, and gives way to higher ones', () => {
+    test('is a pending value that satisfies required, overrides lower levels and is overridden by higher ones', () => {
       const workflow = [{ name: 'x', required: true, default: 'low' }];
       const pending = mergeParameters({ workflow, plan: [from()] }, { at: 'start' });
       expect([pending.problems, pending.values, [...pending.pending]]).toEqual([[], {}, ['x']]);
@@ -152,13 +152,13 @@ describe('mergeParameters', () => {
       expect(check(entry)).toEqual(expected);
     });
 
-    test('has no place in the declaration of a workflow', () => {
+    test('is not allowed in a workflow\'s parameter declaration', () => {
       const { problems } = mergeParameters({ workflow: [from()] }, { at });
       expect(reasons(problems)).toEqual(['error UnsupportedField spec.parameters[0].valueFrom']);
     });
   });
 
-  test('a stage that gives an undeclared parameter is warned about; the value is there all the same', () => {
+  test('an undeclared stage parameter causes a warning, but its value is still set', () => {
     const { values, problems } = mergeParameters(
       { workflow: [{ name: 'region' }], stage: [{ name: 'regoin', value: 'b' }] },
       { at },
@@ -167,7 +167,7 @@ describe('mergeParameters', () => {
     expect(reasons(problems)).toEqual(['warning UnknownParameter params[0]']);
   });
 
-  test('a name given twice warns and the last one counts', () => {
+  test('a duplicate name causes a warning, and the last entry wins', () => {
     const { values, problems } = mergeParameters(
       {
         workflow: [
@@ -181,7 +181,7 @@ describe('mergeParameters', () => {
     expect(reasons(problems)).toEqual(['warning DuplicateParameter spec.parameters[1]']);
   });
 
-  test('names of object internals are ordinary names', () => {
+  test('names of Object.prototype members are ordinary names', () => {
     const { values } = mergeParameters(
       {
         workflow: [
@@ -198,7 +198,7 @@ describe('mergeParameters', () => {
   });
 });
 
-test('unknownParameters names only what no workflow knows', () => {
+test('unknownParameters reports only parameters that no workflow knows', () => {
   const problems = unknownParameters(
     [{ name: 'a' }, { name: 'b', value: '1' }],
     new Set(['a']),
@@ -207,7 +207,7 @@ test('unknownParameters names only what no workflow knows', () => {
   expect(reasons(problems)).toEqual(['warning UnknownParameter spec.params[1]']);
 });
 
-test('[F16] literalPlaceholders names values and defaults that hold a placeholder, and nothing else [S2.6]', () => {
+test('literalPlaceholders reports only values and defaults that contain a placeholder [S2.6]', () => {
   const problems = literalPlaceholders(
     [
       { name: 'a', value: 'x-{{ .params.b }}' },
@@ -223,5 +223,5 @@ test('[F16] literalPlaceholders names values and defaults that hold a placeholde
     'warning LiteralPlaceholder spec.params[0].value',
     'warning LiteralPlaceholder spec.params[1].default',
   ]);
-  expect(problems[0]?.message).toContain('parameter "a" holds {{ .params.b }}, which stays this text');
+  expect(problems[0]?.message).toContain('parameter "a" contains {{ .params.b }}, which stays literal');
 });

@@ -31,7 +31,7 @@ describe('findPlaceholders', () => {
     expect(findPlaceholders(text).problems).toEqual([]);
   });
 
-  test('offsets cut the text exactly', () => {
+  test('offsets delimit each placeholder exactly', () => {
     const text = 'a{{ .params.x }}$(params.y){{{ .planName }}}';
     expect(findPlaceholders(text).placeholders.map(({ start, end }) => text.slice(start, end))).toEqual([
       '{{ .params.x }}',
@@ -76,7 +76,7 @@ describe('findPlaceholders', () => {
     expect(problems[0]?.message).toMatch(/^line 2: /);
   });
 
-  test('what only looks like $(params.x) is literal, with a warning', () => {
+  test('text that only resembles $(params.x) stays literal, with a warning', () => {
     const { placeholders, problems } = findPlaceholders('$(params.a b)');
     expect(placeholders).toEqual([]);
     expect(problems).toMatchObject([{ severity: 'warning', reason: 'SuspectPlaceholder' }]);
@@ -89,7 +89,7 @@ describe('findPlaceholders', () => {
     ['closed late', `${'{{ a '.repeat(100_000)}}}`],
     ['shell', '$(params.'.repeat(30_000)],
     ['defaults', `{{ .params.x | default "${'\\"'.repeat(100_000)}`],
-  ])('hostile text is read in linear time: %s', (_case, text) => {
+  ])('malicious text is parsed in linear time: %s', (_case, text) => {
     const start = performance.now();
     findPlaceholders(text);
     expect(performance.now() - start).toBeLessThan(1000);

@@ -4,7 +4,7 @@ import { parseAllDocuments } from 'yaml';
 import { renderBody, renderDocuments, RenderError, renderUrl, renderValue } from './render.js';
 import type { RenderScope } from './render.js';
 
-/** Texts that break programs which fill in templates as text. */
+/** Strings that break template engines based on text substitution. */
 const NASTY = [
   '',
   '"',
@@ -72,16 +72,16 @@ const scopeOf = (v: string): RenderScope => ({
   outputs: {},
 });
 
-/** Whether every surrogate has its other half. */
+/** Whether the string has no unpaired surrogates. */
 const isText = (v: string): boolean => !/\p{Surrogate}/u.test(v);
 
-/** Runs a property over random values and over every nasty one. */
+/** Checks a property against random values and every value in `NASTY`. */
 function holds(check: (v: string) => void, runs = 150): void {
   for (const v of NASTY) check(v);
   fc.assert(fc.property(value, check), { numRuns: runs });
 }
 
-describe('a value of any content lands as data', () => {
+describe('any value is rendered as data', () => {
   test('in a manifest [SEC8] [S2.11]', () => {
     const template = [
       'kind: ConfigMap',
@@ -121,7 +121,7 @@ describe('a value of any content lands as data', () => {
     });
   });
 
-  test('in a manifest without quotes: the same text, or the number or boolean that is written exactly so', () => {
+  test('in an unquoted manifest value, as the same string or as a number or boolean with the same spelling', () => {
     holds((v) => {
       const [document] = renderDocuments('a: {{ .params.v }}\nb: 1', scopeOf(v)) as [
         { a: unknown; b: unknown },
@@ -163,13 +163,13 @@ describe('a value of any content lands as data', () => {
     }, 60);
   });
 
-  test('in path and query of a URL [SEC8] [S2.13]', () => {
+  test('in the path and query of a URL [SEC8] [S2.13]', () => {
     holds((v) => {
       let url: string;
       try {
         url = renderUrl('https://h.example/a/{{ .params.v }}/b?q={{ .params.v }}&r=1#f', scopeOf(v));
       } catch (error) {
-        // What no URL can carry is refused: halves of surrogate pairs, and segments that would be dropped.
+        // Values that a URL cannot carry are rejected: unpaired surrogates and dot segments.
         expect(error).toBeInstanceOf(RenderError);
         expect(isText(v) && !['.', '..'].includes(v)).toBe(false);
         return;
@@ -211,7 +211,7 @@ describe('a value of any content lands as data', () => {
   });
 });
 
-test('a key called __proto__ is a key like any other', () => {
+test('a key named __proto__ is treated as an ordinary key', () => {
   const scope = scopeOf('__proto__');
   const text = JSON.stringify({ polluted: true });
   const results = [
@@ -226,7 +226,7 @@ test('a key called __proto__ is a key like any other', () => {
   expect(({} as { polluted?: unknown }).polluted).toBeUndefined();
 });
 
-test('a template without placeholders means what it meant before', () => {
+test('a template without placeholders is unchanged', () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 3 }), (json) => {
       const written = JSON.stringify(json);

@@ -31,7 +31,7 @@ const scope: RenderScope = {
   outputs: { 'step-1': { phase: 'Succeeded', httpResponse: { statusCode: 200, body: 'ok' } } },
 };
 
-/** The error that a rendering ends with. */
+/** Returns the `RenderError` that `render` throws. */
 function failure(render: () => unknown): { reason: string; message: string } {
   try {
     render();
@@ -43,7 +43,7 @@ function failure(render: () => unknown): { reason: string; message: string } {
 }
 
 describe('renderString', () => {
-  test('fills in parameters, names and outputs [S2.7]', () => {
+  test('substitutes parameters, names and outputs [S2.7]', () => {
     expect(
       renderString(
         '{{ .planName }}/$(executionName)/{{ .operation }}/{{ .params.number }}/{{ .outputs.step-1.httpResponse.statusCode }}',
@@ -52,11 +52,11 @@ describe('renderString', () => {
     ).toBe('failover/failover-1/Execute/3/200');
   });
 
-  test('a value that looks like a placeholder is not filled in again [S2.6] [S2.11]', () => {
+  test('a value that looks like a placeholder is not rendered again [S2.6] [S2.11]', () => {
     expect(renderString('{{ .params.text }}', scope)).toBe('a "b"\nc: {{ .params.name }}');
   });
 
-  test('default stands in for what is missing or empty [S2.8]', () => {
+  test('default replaces a missing or empty value [S2.8]', () => {
     expect(
       renderString(
         '{{ .params.no | default "x" }}{{ .params.empty | default 1 }}{{ .mode | default "m" }}',
@@ -68,12 +68,12 @@ describe('renderString', () => {
   test.each([
     ['{{ .params.nope }}', 'UndefinedParameter', 'parameter "nope" has no value'],
     ['{{ .params.constructor }}', 'UndefinedParameter', 'parameter "constructor" has no value'],
-    ['{{ .outputs.other.phase }}', 'UndefinedOutput', 'ended actions of this workflow are step-1'],
+    ['{{ .outputs.other.phase }}', 'UndefinedOutput', 'finished actions in this workflow: step-1'],
     ['{{ .outputs.step-1.jobRef.name }}', 'UndefinedOutput', 'has no output "jobRef.name"'],
-    ['{{ .outputs.step-1.httpResponse }}', 'UndefinedOutput', 'name one of its fields: statusCode, body'],
+    ['{{ .outputs.step-1.httpResponse }}', 'UndefinedOutput', 'use one of its fields: statusCode, body'],
     ['{{ .mode }}', 'UndefinedName', 'sets no mode'],
-    ['{{ .params.name | upper }}', 'InvalidPlaceholder', 'cannot be filled in'],
-  ])('%s is refused [S2.10]', (text, reason, message) => {
+    ['{{ .params.name | upper }}', 'InvalidPlaceholder', 'is not a valid placeholder'],
+  ])('%s is rejected [S2.10]', (text, reason, message) => {
     const error = failure(() => renderString(text, scope));
     expect(error.reason).toBe(reason);
     expect(error.message).toContain(message);
@@ -81,7 +81,7 @@ describe('renderString', () => {
 });
 
 describe('renderValue', () => {
-  test('a leaf that is one placeholder keeps the type of the value, text stays text', () => {
+  test('a leaf that is a single placeholder keeps the value\'s type, and a string stays a string', () => {
     expect(
       renderValue(
         { a: '{{ .params.number }}', b: '$(params.yes)', c: '{{ .params.count }}', d: 5, e: null },
@@ -90,7 +90,7 @@ describe('renderValue', () => {
     ).toEqual({ a: 3, b: true, c: '3', d: 5, e: null });
   });
 
-  test('where Kubernetes reads only strings a number becomes text', () => {
+  test('a number becomes a string where Kubernetes accepts only strings', () => {
     expect(
       renderValue(
         {
@@ -116,7 +116,7 @@ describe('renderValue', () => {
     expect(renderValue(template, scope)).toEqual(template);
   });
 
-  test('keys are filled in and must differ', () => {
+  test('keys are rendered and must be unique', () => {
     expect(renderValue({ '{{ .params.name }}': 1 }, scope)).toEqual({ db: 1 });
     expect(failure(() => renderValue({ x: { taken: 1, '{{ .params.key }}': 2 } }, scope))).toMatchObject({
       reason: 'InvalidManifest',
@@ -132,7 +132,7 @@ describe('renderValue', () => {
 });
 
 describe('renderDocuments', () => {
-  test('an unquoted placeholder takes the type of the value, all others are text [S2.12]', () => {
+  test('an unquoted placeholder takes the value\'s type, and all others render as strings [S2.12]', () => {
     const text = [
       'whole: {{ .params.count }}',
       'typed: {{ .params.number }}',
@@ -165,7 +165,7 @@ describe('renderDocuments', () => {
     ]);
   });
 
-  test('reads YAML as kubectl does', () => {
+  test('parses YAML as kubectl does', () => {
     expect(
       renderDocuments(
         'mode: 0644\nneg: -010\nhex: 0x1F\nsep: 1_000\non: yes\noff: "no"\nday: 2001-01-01',
@@ -174,22 +174,22 @@ describe('renderDocuments', () => {
     ).toEqual([{ mode: 420, neg: -8, hex: 31, sep: 1000, true: true, false: 'no', day: '2001-01-01' }]);
   });
 
-  test('several documents, anchors and merges; empty documents are left out', () => {
+  test('supports multiple documents, anchors and merges, and omits empty documents', () => {
     const text = '---\na: &x {k: {{ .params.name }}}\nb: {<<: *x, l: 1}\n---\n# nothing\n---\nc: 1\n';
     expect(renderDocuments(text, scope)).toEqual([{ a: { k: 'db' }, b: { k: 'db', l: 1 } }, { c: 1 }]);
     expect(renderDocuments('', scope)).toEqual([]);
   });
 
-  test('keys are text, never a merge', () => {
+  test('a rendered key is a string, never a merge key', () => {
     expect(
       renderDocuments('a: &x {k: 1}\nb:\n  {{ .params.merge }}: *x\n  {{ .params.number }}: 1', scope),
     ).toEqual([{ a: { k: 1 }, b: { '<<': { k: 1 }, 3: 1 } }]);
   });
 
   test.each([
-    ['equal keys', 'a: 1\ntaken: 1\n{{ .params.key }}: 2', /^line 3, column 1: the key "taken" stands twice/],
-    ['duplicate keys', 'a: 1\na: 2', /^line 2, column 1: the key "a" stands twice/],
-    ['keys that are the same text', '1: a\n"1": b', /^line 2, column 1: the key "1" stands twice/],
+    ['equal keys', 'a: 1\ntaken: 1\n{{ .params.key }}: 2', /^line 3, column 1: duplicate key "taken"/],
+    ['duplicate keys', 'a: 1\na: 2', /^line 2, column 1: duplicate key "a"/],
+    ['keys that are equal as strings', '1: a\n"1": b', /^line 2, column 1: duplicate key "1"/],
     [
       'bad YAML after a placeholder',
       'a: {{ .params.name }}\nb: [{{ .params.name }} ]]',
@@ -198,39 +198,39 @@ describe('renderDocuments', () => {
     [
       'a placeholder as anchor',
       'a: &{{ .params.name }} 1',
-      /^line 1, column \d+: a placeholder cannot stand in an anchor/,
+      /^line 1, column \d+: a placeholder is not allowed in an anchor/,
     ],
     [
       'a placeholder as tag',
       'a: !{{ .params.name }} 1',
       /^line 1, column 4: Unresolved tag: !\{\{ \.params\.name \}\}/,
     ],
-    ['a tag of a language', 'a: !ruby/object {}', /Unresolved tag/],
-    ['a key that is a list', '? [a]\n: 1', /a key must be a single text/],
+    ['a language-specific tag', 'a: !ruby/object {}', /Unresolved tag/],
+    ['a key that is a list', '? [a]\n: 1', /a key must be a single string/],
     ['NUL', 'a: 1\nb: x\0y', /^line 2, column 5: control characters/],
     [
-      'a number that JSON cannot hold',
+      'a number that JSON cannot represent',
       'a: 1\nb: 12345678901234567890',
       /^line 2, column 4: 12345678901234567890 cannot/,
     ],
-    ['infinity', 'a: .inf', /cannot be kept exactly/],
+    ['infinity', 'a: .inf', /cannot be represented exactly/],
     ['an unknown alias', 'a: *x', /Unresolved alias/],
     ['deep nesting', '['.repeat(20_000), /nested more than 100 levels/],
     [
-      'a bomb of aliases',
+      'an alias bomb',
       [
         'a0: &a0 [x]',
         ...Array.from({ length: 9 }, (_, n) => `a${n + 1}: &a${n + 1} [${`*a${n},`.repeat(9)}]`),
       ].join('\n'),
       /resource exhaustion/,
     ],
-  ])('%s is refused', (_case, text, message) => {
+  ])('%s is rejected', (_case, text, message) => {
     const error = failure(() => renderDocuments(text, scope));
     expect(error.reason).toBe('InvalidManifest');
     expect(error.message).toMatch(message);
   });
 
-  test('an undefined parameter is named with its place', () => {
+  test('an undefined parameter is reported with its position', () => {
     expect(failure(() => renderDocuments('a: 1\nb: {{ .params.nope }}', scope))).toMatchObject({
       reason: 'UndefinedParameter',
       message: expect.stringMatching(/^\{\{ \.params\.nope \}\} at line 2, column 4: /) as string,
@@ -239,7 +239,7 @@ describe('renderDocuments', () => {
 });
 
 describe('renderBody', () => {
-  test('JSON stays as it is written except for the values', () => {
+  test('JSON keeps its formatting, and only placeholders change', () => {
     expect(
       renderBody(
         '{ "a" : "x{{ .params.text }}" ,\n\t"b":{{ .params.number }}, "c": [ $(params.count), {{ .params.name }} ], {{ .params.key }} : 1.0e0 }',
@@ -248,11 +248,11 @@ describe('renderBody', () => {
     ).toBe('{ "a" : "xa \\"b\\"\\nc: {{ .params.name }}" ,\n\t"b":3, "c": [ 3, "db" ], "taken" : 1.0e0 }');
   });
 
-  test('equal keys are refused', () => {
+  test('duplicate keys are rejected', () => {
     expect(failure(() => renderBody('{"taken":1,"{{ .params.key }}":2}', scope)).reason).toBe('InvalidBody');
   });
 
-  test('announced JSON that is none is refused with its place', () => {
+  test('an invalid body declared as JSON is rejected with the position of the error', () => {
     const error = failure(() =>
       renderBody('{"a": {{ .params.name }},\n,}', scope, 'application/json; charset=utf-8'),
     );
@@ -275,14 +275,14 @@ describe('renderBody', () => {
     );
   });
 
-  test('a form encodes values, other text takes them as they are', () => {
+  test('values are encoded in a form and inserted unchanged in other text', () => {
     expect(renderBody('a={{ .params.text }}&b=1', scope, 'application/x-www-form-urlencoded')).toBe(
       'a=a%20%22b%22%0Ac%3A%20%7B%7B%20.params.name%20%7D%7D&b=1',
     );
     expect(renderBody('{ {{ .params.name }} is not JSON', scope)).toBe('{ db is not JSON');
   });
 
-  test('a body that is one placeholder is the value', () => {
+  test('a body that is a single placeholder renders to the value', () => {
     const json = { ...scope, params: { body: '{"a":1}', text: 'x' } };
     expect(renderBody('{{ .params.body }}', json, 'application/json')).toBe('{"a":1}');
     expect(renderBody('{{ .params.text }}', json, 'application/json')).toBe('"x"');
@@ -318,17 +318,17 @@ describe('renderUrl', () => {
     ['https://h/a/%2e{{ .params.v }}', '.'],
     ['https://h/{{ .params.v }}', '\ud800'],
     ['https://h:{{ .params.v }}/', '99999'],
-  ])('%s with %j is refused', (text, v) => {
+  ])('%s with %j is rejected', (text, v) => {
     expect(failure(() => renderUrl(text, { ...scope, params: { v } })).reason).toBe('InvalidURL');
   });
 });
 
 describe('renderHeaderValue', () => {
-  test('takes printable text', () => {
+  test('accepts printable text', () => {
     expect(renderHeaderValue('Bearer {{ .params.name }} é', scope)).toBe('Bearer db é');
   });
 
-  test.each(['a\r\nX-Evil: 1', 'a\nb', 'a\0b', 'a\rb', 'snow ☃'])('refuses %j [S2.14]', (v) => {
+  test.each(['a\r\nX-Evil: 1', 'a\nb', 'a\0b', 'a\rb', 'snow ☃'])('rejects %j [S2.14]', (v) => {
     const error = failure(() => renderHeaderValue('x {{ .params.v }}', { ...scope, params: { v } }));
     expect(error.reason).toBe('InvalidHeader');
     expect(error.message).toContain('x {{ .params.v }}');

@@ -4,7 +4,7 @@ import { leanOutputs, wholeOutputs } from './lean-outputs.js';
 
 const ref = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, namespace: 'ns', uid: name });
 
-it('[F3] sends the objects of an action once', () => {
+it('leanOutputs sends each object reference only once', () => {
   const made = [ref('a')];
   expect(leanOutputs({ resourceRef: ref('a'), resourceRefs: [ref('a')], created: made })).toEqual({
     outputs: { created: made },
@@ -16,7 +16,7 @@ it('[F3] sends the objects of an action once', () => {
   expect(leanOutputs(http)).toEqual({ outputs: http });
 });
 
-it('[F3] gives back what was put out, whatever it is', () => {
+it('wholeOutputs restores the original outputs', () => {
   const one = fc.constantFrom('a', 'b').map(ref);
   const list = fc.array(one, { maxLength: 3 });
   const outputs = fc.record(

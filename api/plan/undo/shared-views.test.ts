@@ -25,8 +25,8 @@ const stageOf = (steps: UndoStep[]): UndoStageInput => ({
   steps,
 });
 
-describe('[F3] what the rollbacks of a stage read of outputs', () => {
-  it('is told once, however many read it, and is the same for each of them', () => {
+describe('outputs that the rollbacks of a stage read', () => {
+  it('are sent once, however many steps read them, and are the same for every step', () => {
     const steps = Array.from({ length: 500 }, (_, index) =>
       step(index, { ask: answered, brief: { phase: 'Skipped' } }),
     );
@@ -38,7 +38,7 @@ describe('[F3] what the rollbacks of a stage read of outputs', () => {
     }
   });
 
-  it('stays with the steps where it is short', () => {
+  it('stay inline in the steps when they are small', () => {
     const stage = stageOf([step(0, { ask: { phase: 'Succeeded' } })]);
     expect(shareViews(stage)).toBe(stage);
     expect(viewsOfStep(stage, stage.steps[0] as UndoStep)).toEqual({ ask: { phase: 'Succeeded' } });

@@ -39,7 +39,7 @@ const done = (name: string, order: number, more: Partial<ActionStatus> = {}): Ac
 });
 
 describe('planUndo', () => {
-  it('goes through stages and actions from the last to end to the first, the cut-short ones before all', () => {
+  it('orders stages and actions by reverse completion, with interrupted ones first', () => {
     const undo = planUndo({
       stages: [
         stage('one', [input('a'), input('b')]),
@@ -64,20 +64,20 @@ describe('planUndo', () => {
   });
 
   it.each<[string, Partial<ActionInput>, ActionStatus, string[], string | undefined]>([
-    ['what was not executed', {}, { name: 'a', phase: 'Skipped', reason: 'WhenFalse' }, [], 'NotExecuted'],
-    ['what failed without an effect', {}, { name: 'a', phase: 'Failed', effect: 'None' }, [], 'NoEffect'],
-    ['what is undone already', {}, done('a', 1), ['0/0/0'], 'AlreadyUndone'],
+    ['an action that was not executed', {}, { name: 'a', phase: 'Skipped', reason: 'WhenFalse' }, [], 'NotExecuted'],
+    ['an action that failed without an effect', {}, { name: 'a', phase: 'Failed', effect: 'None' }, [], 'NoEffect'],
+    ['an action that is already undone', {}, done('a', 1), ['0/0/0'], 'AlreadyUndone'],
     ['an HTTP read', { type: 'HTTP', harmless: true }, done('a', 1), [], 'NothingToUndo'],
     ['an HTTP write without a rollback', { type: 'HTTP' }, done('a', 1), [], 'NoRollback'],
     [
-      'what failed and may have had its effect',
+      'a failed action that may have taken effect',
       {},
       { name: 'a', phase: 'Failed', effect: 'Unknown' },
       [],
       undefined,
     ],
     [
-      'what a person skipped after it may have had its effect',
+      'an action that a user skipped after it may have taken effect',
       {},
       { name: 'a', phase: 'Skipped', reason: 'SkippedByUser', effect: 'Unknown' },
       [],
@@ -90,8 +90,8 @@ describe('planUndo', () => {
       [],
       undefined,
     ],
-  ])('decides about %s [S5.47]', (_, more, status, undone, reason) => {
-    // A second action keeps the stage in the plan whatever becomes of the first.
+  ])('decides whether to undo %s [S5.47]', (_, more, status, undone, reason) => {
+    // A second action keeps the stage in the undo plan even if the first is skipped.
     const undo = planUndo({
       stages: [stage('one', [input('a', more), input('z')])],
       statuses: [ran('one', [status, done('z', 9)])],
@@ -102,7 +102,7 @@ describe('planUndo', () => {
     expect(action).toMatchObject(reason === undefined ? { phase: 'Pending' } : { phase: 'Skipped', reason });
   });
 
-  it('takes along what an undo goes by: outputs that are read, and of the record no more than needed', () => {
+  it('includes only the outputs and status fields that the undo needs', () => {
     const resource = { kind: 'ConfigMap', name: 'c', uid: 'u' };
     const rich = (name: string, order: number) =>
       done(name, order, {
@@ -137,7 +137,7 @@ describe('planUndo', () => {
     });
   });
 
-  it('leaves out a stage in which nothing is to be undone', () => {
+  it('omits a stage that has nothing to undo', () => {
     expect(
       planUndo({
         stages: [stage('one', [input('a')])],
@@ -171,14 +171,14 @@ describe('planUndo', () => {
     expect(statuses.map((status) => status.hookType)).toEqual([
       'pre-rollback', undefined, undefined, 'post-rollback',
     ]); // oxfmt-ignore
-    // Their ends are nothing that was undone, or was not.
+    // Hook results count neither as undone nor as left to undo.
     if (undo === undefined) throw new Error('no undo');
     for (const status of statuses) status.phase = status.name === 'end' ? 'Failed' : 'Succeeded';
     expect(undoneOf(0, undo.status)).toEqual(['0/0/1', '0/0/2']);
     expect(leftOf(0, undo.status)).toEqual([]);
   });
 
-  it('runs no rollback hook where nothing was done, and undoes one that the run itself has carried out', () => {
+  it('runs no rollback hook if nothing was done, and undoes a rollback hook that the run itself executed', () => {
     const begin = input('begin', { hook: 'pre', hookType: 'pre-rollback' });
     const plan = (forward: ActionStatus, other: ActionStatus) =>
       planUndo({
