@@ -24,8 +24,8 @@ const resource = (manifest: string, more: object = {}): Omit<Action, 'name'> => 
   resource: { manifest, ...more },
 });
 
-describe('what the definitions of a cluster say', () => {
-  it('[F7] refuses a field that a kind does not have, names it and the nearest, also in a rollback [S3.50]', () => {
+describe('validation against the cluster\'s schemas', () => {
+  it('rejects an unknown field and suggests the closest one, including in a rollback [S3.50]', () => {
     const typo = '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, dta: {a: b}}';
     const found = check({
       ...resource(typo),
@@ -37,25 +37,25 @@ describe('what the definitions of a cluster say', () => {
     ]);
   });
 
-  it('[F7] warns of it where the action lets it be dropped', () => {
+  it('only warns if the action allows unknown fields to be dropped', () => {
     const manifest = '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, dta: {}}';
     expect(check(resource(manifest, { fieldValidation: 'Warn' }))).toEqual([
       expect.stringMatching(/^warning UnknownField .*; the API server drops it$/),
     ]);
   });
 
-  it('[F7] looks into a List, and at the template of a Job', () => {
+  it('validates the items of a List and the template of a Job', () => {
     const list =
       '{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: Other, x: 1}, {apiVersion: v1, kind: ConfigMap, data: {a: 1}}]}';
     const template = { spec: { backofLimit: 0, template: {} } };
     expect(check(resource(list), { type: 'Job', job: { template } })).toEqual([
-      expect.stringMatching(/resource\.manifest: document 2: data\.a is 1; must be text/),
-      expect.stringMatching(/job\.template: spec\.backofLimit is no field of Job .*backoffLimit/),
-      expect.stringMatching(/job\.template: spec\.template is no field of Job/),
+      expect.stringMatching(/resource\.manifest: document 2: data\.a is 1; must be a string/),
+      expect.stringMatching(/job\.template: spec\.backofLimit is not a field of Job .*backoffLimit/),
+      expect.stringMatching(/job\.template: spec\.template is not a field of Job/),
     ]);
   });
 
-  it('[F7] says nothing of other clusters, of deletions, of what is not known, and of values to come', () => {
+  it('ignores other clusters, deletions, unknown kinds and values that are not rendered yet', () => {
     const typo = '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, dta: {}}';
     const target = { kubeconfigSecretRef: { name: 'other' } };
     expect(
@@ -68,7 +68,7 @@ describe('what the definitions of a cluster say', () => {
     ).toEqual([]);
   });
 
-  it('[F7] says nothing of kinds that the workflow itself defines', () => {
+  it('ignores kinds that the workflow itself defines', () => {
     const definition =
       '{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x}, spec: {group: batch, names: {kind: Job}}}';
     const typo = '{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spc: {}}';
@@ -76,7 +76,7 @@ describe('what the definitions of a cluster say', () => {
     expect(check(resource(definition), resource(typo))).toEqual([]);
   });
 
-  it('[F7] asks for each kind once', () => {
+  it('looks up each kind once', () => {
     const action = {
       name: 'a',
       ...resource('{apiVersion: v1, kind: ConfigMap}\n---\n{apiVersion: v1, kind: ConfigMap}'),

@@ -13,11 +13,11 @@ const revert = { planRef: 'shop', operationType: 'Revert', revertExecutionRef: '
 
 describe('validateExecutionSpec', () => {
   it.each<[string, Loose, string[]]>([
-    ['an execute', execute, []],
-    ['a revert', revert, []],
+    ['an Execute', execute, []],
+    ['a Revert', revert, []],
     ['parameters', { ...execute, params: [{ name: 'x', value: 3 }], runMode: 'Drill', rerun: 'Allowed' }, []],
     [
-      '[F16] a value that holds a placeholder, which stays literal',
+      'a value that contains a placeholder, which stays literal',
       { ...execute, params: [{ name: 'x', value: 'a-{{ .params.y | default "1" }}' }] },
       ['warning LiteralPlaceholder spec.params[0].value'],
     ],
@@ -33,29 +33,29 @@ describe('validateExecutionSpec', () => {
       ['error InvalidField spec.operationType'],
     ],
     [
-      'a revert of nothing',
+      'a Revert without a target',
       { planRef: 'shop', operationType: 'Revert' },
       ['error InvalidField spec.revertExecutionRef'],
     ],
     [
-      'an execute with a target',
+      'an Execute with a revert target',
       { ...execute, revertExecutionRef: 'run-1' },
       ['warning IgnoredField spec.revertExecutionRef'],
     ],
     ['a mode', { ...execute, mode: 'Install' }, []],
     ['an unknown mode', { ...execute, mode: 'install' }, ['error InvalidField spec.mode']],
     ['a mode that undoes nothing', { ...execute, mode: 'Rollback' }, ['warning SuspectField spec.mode']],
-    ['the mode of a revert', { ...revert, mode: 'Rollback' }, []],
-    ['another mode of a revert', { ...revert, mode: 'Install' }, ['warning IgnoredField spec.mode']],
+    ['a Revert with mode Rollback', { ...revert, mode: 'Rollback' }, []],
+    ['a Revert with another mode', { ...revert, mode: 'Install' }, ['warning IgnoredField spec.mode']],
     [
-      'a parameter with the name of the mode',
+      'a parameter named mode',
       { ...execute, params: [{ name: 'mode', value: 'install' }] },
       ['error ReservedParameter spec.params[0].name'],
     ],
-    ['force on an execute', { ...execute, force: true }, ['warning IgnoredField spec.force']],
-    ['rerun on a revert', { ...revert, rerun: 'Allowed' }, ['warning IgnoredField spec.rerun']],
+    ['force on an Execute', { ...execute, force: true }, ['warning IgnoredField spec.force']],
+    ['rerun on a Revert', { ...revert, rerun: 'Allowed' }, ['warning IgnoredField spec.rerun']],
     [
-      'a parameter from an object that is not named',
+      'a valueFrom without an object reference',
       { ...execute, params: [{ name: 'x', valueFrom: {} }] },
       ['error InvalidField spec.params[0].valueFrom.manifestRef'],
     ],
@@ -74,7 +74,7 @@ describe('validateExecutionSpec', () => {
     expect(check(spec)).toEqual(expected);
   });
 
-  it('gives problems for any JSON value, never an exception', () => {
+  it('returns problems for any JSON value and never throws', () => {
     fc.assert(
       fc.property(
         fc.oneof(
@@ -89,7 +89,7 @@ describe('validateExecutionSpec', () => {
   });
 });
 
-describe('validateNewExecutionSpec [F21]', () => {
+describe('validateNewExecutionSpec', () => {
   const problems = (startDeadlineSeconds: unknown) => {
     const execution = {
       metadata: { name: 'run', namespace: 'dr' },
@@ -98,12 +98,12 @@ describe('validateNewExecutionSpec [F21]', () => {
     return { stored: validateExecutionSpec(execution), created: validateNewExecutionSpec(execution) };
   };
 
-  it.each([undefined, 1, 900, 604_800])('lets in a start deadline of %s [S5.10]', (seconds) => {
+  it.each([undefined, 1, 900, 604_800])('accepts a start deadline of %s [S5.10]', (seconds) => {
     expect(problems(seconds)).toEqual({ stored: [], created: [] });
   });
 
   it.each([604_801, 31_536_000, Number.MAX_SAFE_INTEGER])(
-    'refuses one of %i, which stays valid where it is stored [S5.10]',
+    'rejects a start deadline of %i in a new execution, but not in a stored one [S5.10]',
     (seconds) => {
       const { stored, created } = problems(seconds);
       expect(stored).toEqual([]);
@@ -118,7 +118,7 @@ describe('validateNewExecutionSpec [F21]', () => {
     },
   );
 
-  it('says once what has the wrong shape, and takes anything', () => {
+  it('reports a schema error only once, and handles any input', () => {
     expect(problems('soon').created).toEqual(problems('soon').stored);
     for (const value of [undefined, null, 3, [], { spec: 1 }]) {
       expect(validateNewExecutionSpec(value)).toEqual(validateExecutionSpec(value));

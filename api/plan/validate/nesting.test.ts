@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Action, DRPlan, DRWorkflow } from '../types.js';
 import { validatePlan } from './plan.js';
 
-/** Plans by name, each with the names of the plans that its one workflow runs. */
+/** Maps each plan name to the plans that its single workflow runs. */
 type World = Record<string, string[]>;
 
 const nest = (name: string): Action => ({ name: `run-${name.length}`, type: 'Plan', plan: { name } });
@@ -39,12 +39,12 @@ function check(
 
 const PATH = 'spec.stages[0].workflows[0].workflowRef(dr/a).spec.actions[0].plan.name';
 
-describe('plans that run plans', () => {
-  it('say nothing where all is well, and the same plan may stand twice', () => {
+describe('a plan with nested plans', () => {
+  it('is valid even if it runs the same plan twice', () => {
     expect(check({ a: ['b', 'c'], b: ['c'], c: [] }, 'a')).toEqual([]);
   });
 
-  it('need the plans that they run, and valid ones', () => {
+  it('requires the nested plans to exist and be valid', () => {
     expect(check({ a: ['b'] }, 'a')).toMatchObject([
       { severity: 'error', reason: 'NestedPlanNotFound', path: PATH },
     ]);
@@ -55,15 +55,15 @@ describe('plans that run plans', () => {
 
   it.each<[string, World, string]>([
     ['itself', { a: ['a'] }, 'a → a'],
-    ['itself through others', { a: ['b'], b: ['x', 'c'], c: ['a'], x: [] }, 'a → b → c → a'],
-    ['a cycle below it', { a: ['b'], b: ['c'], c: ['b'] }, 'a → b → c → b'],
-  ])('may not run %s [S3.58]', (_, world, chain) => {
+    ['itself indirectly', { a: ['b'], b: ['x', 'c'], c: ['a'], x: [] }, 'a → b → c → a'],
+    ['plans that form a cycle', { a: ['b'], b: ['c'], c: ['b'] }, 'a → b → c → b'],
+  ])('must not run %s [S3.58]', (_, world, chain) => {
     const found = check(world, 'a');
     expect(found).toMatchObject([{ severity: 'error', reason: 'PlanCycle', path: PATH }]);
     expect(found[0]?.message).toContain(chain);
   });
 
-  it('nest five levels and no more', () => {
+  it('can nest at most five levels deep', () => {
     const chain = { b: ['c'], c: ['d'], d: ['e'], e: ['f'], f: [] };
     expect(check({ a: ['b'], ...chain }, 'a')).toEqual([]);
     expect(check({ a: ['b'], ...chain, f: ['g'], g: [] }, 'a')).toMatchObject([
@@ -71,7 +71,7 @@ describe('plans that run plans', () => {
     ]);
   });
 
-  it('warn only where an execution can still name another plan, and skip what only it can know', () => {
+  it('gets only a warning if an execution can override the name, and none if the name is known only at run time', () => {
     const workflow = { parameters: [{ name: 'next', default: 'a' }] };
     expect(check({ a: ['{{ .params.next }}'] }, 'a', { workflow })).toMatchObject([
       { severity: 'warning', reason: 'PlanCycle', path: PATH },
@@ -86,7 +86,7 @@ describe('plans that run plans', () => {
     ]);
   });
 
-  it('count what a rollback runs', () => {
+  it('is also checked for plans that a rollback runs', () => {
     const rollback = { ...nest('a'), name: 'back', type: 'Plan' };
     const actions = [{ name: 'x', type: 'Wait', wait: { duration: '1s' }, rollback }];
     expect(check({ a: [] }, 'a', { workflow: { actions } })).toMatchObject([
@@ -98,7 +98,7 @@ describe('plans that run plans', () => {
     ]);
   });
 
-  it('may cross in many ways without taking long', () => {
+  it('is validated quickly even if many paths lead to the same plan', () => {
     const names = ['a', 'b', 'c', 'd', 'e', 'f'];
     const world = Object.fromEntries(
       names.map((name, level) => [

@@ -30,7 +30,7 @@ describe('stages', () => {
   });
 
   it.each<[string, Loose, string[]]>([
-    ['are there', { stages: [] }, ['error InvalidField spec.stages']],
+    ['must not be empty', { stages: [] }, ['error InvalidField spec.stages']],
     [
       'have workflows',
       { stages: [stage('a', { workflows: [] })] },
@@ -48,12 +48,12 @@ describe('stages', () => {
       ['error DependencyCycle spec.stages'],
     ],
     [
-      'know their policies',
+      'have valid failure policies',
       { stages: [stage('a', { failurePolicy: 'Ignore' })] },
       ['error InvalidField spec.stages[0].failurePolicy'],
     ],
     [
-      'have readable conditions',
+      'have valid conditions',
       { stages: [stage('a', { when: 'phases.' })] },
       ['error InvalidWhen spec.stages[0].when'],
     ],
@@ -68,12 +68,12 @@ describe('stages', () => {
       ['error UndefinedOutput spec.stages[0].when'],
     ],
     [
-      'limit concurrency only where there is some',
+      'use maxConcurrency only when they are parallel',
       { stages: [stage('a', { maxConcurrency: 2 })] },
       ['warning IgnoredField spec.stages[0].maxConcurrency'],
     ],
     [
-      'never stop under Continue',
+      'ignore onFailure under failurePolicy Continue',
       { stages: [stage('a')], failurePolicy: 'Continue', onFailure: 'Pause' },
       ['warning IgnoredField spec.onFailure'],
     ],
@@ -83,7 +83,7 @@ describe('stages', () => {
 });
 
 describe('workflows', () => {
-  it('must exist, in the namespace of the plan unless another is named [S1.15]', () => {
+  it('must exist, by default in the plan\'s namespace [S1.15]', () => {
     expect(check({ stages: [stage('a', { workflows: [use('gone')] })] })).toEqual([
       'error WorkflowNotFound spec.stages[0].workflows[0].workflowRef',
     ]);
@@ -93,7 +93,7 @@ describe('workflows', () => {
     );
   });
 
-  it('must be valid; the message says what is wrong with it', () => {
+  it('must be valid, and the message includes the workflow\'s error', () => {
     const broken = workflow([], 'ftp://x');
     const [problem] = validatePlan(plan({ stages: [stage('a')] }), () => broken);
     expect(problem).toMatchObject({ severity: 'error', reason: 'WorkflowInvalid' });
@@ -108,7 +108,7 @@ describe('workflows', () => {
     expect(workflowProblems).toHaveBeenCalledTimes(1);
   });
 
-  it('may not have more than 2000 actions in all', () => {
+  it('must not have more than 2000 actions in total', () => {
     const large = workflow();
     large.spec.actions = Array.from({ length: 1001 }, (_, index) => ({
       name: `a${index}`,
@@ -126,7 +126,7 @@ describe('parameters', () => {
     check({ stages: [stage('a')], ...spec }, { 'dr/w': workflow(parameters, url) });
   const inside = 'spec.stages[0].workflows[0].workflowRef(dr/w)';
 
-  it('that are required only warn: an execution may give them', () => {
+  it('that are required but unset cause only a warning, because an execution can set them', () => {
     expect(one([{ name: 'x', required: true }])).toEqual([
       `warning MissingParameter ${inside}.spec.parameters[0]`,
     ]);
@@ -152,7 +152,7 @@ describe('parameters', () => {
     ]);
   });
 
-  it('[F16] warn where their value holds a placeholder, which stays literal [S2.6]', () => {
+  it('cause a warning if their value contains a placeholder, which stays literal [S2.6]', () => {
     const given = [{ name: 'site', value: '{{ .params.other }}' }];
     const url = 'https://x/{{ .params.site }}';
     expect(one([{ name: 'site' }], { globalParams: given }, url)).toEqual([
@@ -162,11 +162,11 @@ describe('parameters', () => {
     expect(one([{ name: 'site' }], { stages }, url)).toEqual([
       'warning LiteralPlaceholder spec.stages[0].workflows[0].params[0].value',
     ]);
-    // The workflow itself was told so.
+    // The workflow's own validation reports this.
     expect(one([{ name: 'site', default: '$(params.other)' }], {}, url)).toEqual([]);
   });
 
-  it('that nobody knows are most likely misspelt [S2.5]', () => {
+  it('that no workflow knows are reported as likely typos [S2.5]', () => {
     expect(one([], { globalParams: [{ name: 'sitte', value: 'b' }] })).toEqual([
       'warning UnknownParameter spec.globalParams[0]',
     ]);
@@ -174,7 +174,7 @@ describe('parameters', () => {
     expect(one([], { stages, globalParams: [{ name: 'go', value: '1' }] })).toEqual([]);
   });
 
-  it('from objects are values that are not known yet', () => {
+  it('from objects count as pending values', () => {
     const from = (kind: string) => ({
       name: 'x',
       valueFrom: { manifestRef: { apiVersion: 'v1', kind, name: 'site', jsonPath: '.data.site' } },
@@ -187,7 +187,7 @@ describe('parameters', () => {
 });
 
 describe('any JSON value', () => {
-  it('gives problems, never an exception', () => {
+  it('returns problems and never throws', () => {
     const leaf = fc.jsonValue({ maxDepth: 2 });
     const names = fc.constantFrom('a', 'b', 'w', '');
     const parameter = fc.record({ name: names, value: leaf, default: leaf }, { requiredKeys: [] });

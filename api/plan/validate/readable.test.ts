@@ -6,7 +6,7 @@ import { validateExecutionSpec } from './execution.js';
 import { validatePlan } from './plan.js';
 import { validateWorkflow } from './workflow.js';
 
-/** Every kind of fault that an action, or actions together, can have; nothing that the schema refuses. */
+/** Has every kind of error that one or more actions can have, except schema errors. */
 const WORKFLOW = {
   metadata: { name: 'w', namespace: 'shop' },
   spec: {
@@ -100,7 +100,7 @@ const SUBJECTS: [string, { spec: unknown }, (object: unknown) => Problem[]][] = 
   ['execution', EXECUTION, (object) => validateExecutionSpec(object)],
 ];
 
-/** All places below a value. */
+/** Returns all paths in a value. */
 function pathsOf(value: unknown, path: (string | number)[] = []): (string | number)[][] {
   if (!isObject(value) && !Array.isArray(value)) return [path];
   const entries = Array.isArray(value)
@@ -109,7 +109,7 @@ function pathsOf(value: unknown, path: (string | number)[] = []): (string | numb
   return [path, ...entries.flatMap(([key, item]) => pathsOf(item, [...path, key]))];
 }
 
-/** A copy in which one place holds something that no schema takes there, or nothing. */
+/** Returns a copy with the value at `path` replaced, or deleted if `replacement` is undefined. */
 function spoilt<T extends object>(object: T, path: readonly (string | number)[], by: unknown): T {
   const copy = structuredClone(object);
   const holder = path
@@ -126,21 +126,21 @@ function spoilt<T extends object>(object: T, path: readonly (string | number)[],
 
 const textOf = ({ severity, path, reason }: Problem): string => `${severity} ${reason} ${path}`;
 const isStructural = ({ reason, message }: Problem): boolean =>
-  reason === 'InvalidField' && /; must be|is missing|allowed are|is empty/.test(message);
+  reason === 'InvalidField' && /; must be|is missing|is empty|must not be empty/.test(message);
 
-describe.each(SUBJECTS)('a %s with a part that its schema refuses', (_, object, check) => {
+describe.each(SUBJECTS)('an invalid %s with an additional schema error', (_, object, check) => {
   const whole = check(object);
   const known = new Set(whole.map(textOf));
 
-  it('has faults to find', () => {
+  it('has errors to begin with', () => {
     expect(known.size).toBeGreaterThan(5);
   });
 
-  it('is told of no fault that it would not have with that part in order [F24]', () => {
+  it('reports no follow-on errors caused by the schema error', () => {
     for (const path of pathsOf(object.spec, ['spec']).slice(1)) {
       for (const by of [{ wrong: [{}] }, ['wrong'], 17.5, null]) {
         const found = check(spoilt(object, path, by));
-        // Some places take what stands there now: then nothing is left out.
+        // Some fields accept the replacement value, so validation skips nothing.
         const isRefused = found.some((problem) => isStructural(problem) && !known.has(textOf(problem)));
         if (!isRefused) continue;
         const more = found.filter((problem) => !isStructural(problem) && !known.has(textOf(problem)));
@@ -150,30 +150,30 @@ describe.each(SUBJECTS)('a %s with a part that its schema refuses', (_, object, 
   });
 });
 
-describe('what is told beside a part that cannot be read', () => {
+describe('when one part fails the schema, validation', () => {
   const reasonsOf = (problems: readonly Problem[], at: RegExp): string[] =>
     problems.filter(({ path }) => at.test(path)).map(({ reason }) => reason);
 
-  it('is what is wrong with the other actions [F24]', () => {
+  it('still reports errors in the other actions', () => {
     const found = validateWorkflow(spoilt(WORKFLOW, ['spec', 'actions', 0, 'http'], 'wrong'));
     const of = (problems: readonly Problem[], index: number): string[] =>
       reasonsOf(problems, new RegExp(`^spec\\.actions\\[${index}\\]`));
     for (const index of [1, 2, 3, 4, 5, 6]) expect(of(found, index), `action ${index}`).not.toEqual([]);
     expect(of(found, 0)).toEqual(['InvalidField']);
-    // Without a name nobody knows whom the others wait for.
+    // If an action has no name, the dependencies of the others cannot be resolved.
     const nameless = validateWorkflow(spoilt(WORKFLOW, ['spec', 'actions', 0], 'wrong'));
     expect(of(nameless, 3)).toEqual([]);
     expect(of(nameless, 2)).toEqual(['InvalidWhen']);
   });
 
-  it('is what is wrong with the other stages [F24]', () => {
+  it('still reports errors in the other stages', () => {
     const found = validatePlan(spoilt(PLAN, ['spec', 'stages', 0, 'workflows'], []), lookup);
     expect(reasonsOf(found, /^spec\.stages\[0\]/)).toEqual(['InvalidField']);
     expect(reasonsOf(found, /^spec\.stages\[1\]\.workflows/)).toEqual(['WorkflowNotFound']);
     expect(reasonsOf(found, /^spec\.serviceAccountName/)).toEqual(['InvalidName']);
   });
 
-  it('is nothing where the list itself cannot be read, or all of it is too much', () => {
+  it('reports nothing else if the list itself is invalid or the spec is too complex', () => {
     expect(validateWorkflow(spoilt(WORKFLOW, ['spec', 'actions'], 'wrong')).map(textOf)).toEqual([
       'error InvalidField spec.actions',
     ]);

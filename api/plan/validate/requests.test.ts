@@ -7,7 +7,7 @@ import type { HTTPAction } from '../types.js';
 
 const errors = (block: HTTPAction): Problem[] => errorsOf(http.check(block, {}, 'http'));
 
-describe('user information in a URL', () => {
+describe('userinfo in a URL', () => {
   it.each([
     'http://admin:canary@host.example/',
     'https://canary@host.example/',
@@ -16,7 +16,7 @@ describe('user information in a URL', () => {
     'https://{{ .params.user }}:canary@host.example/',
     'https://{{ .params.canary }}@host.example/',
     'https:/\\admin:canary@host.example/',
-  ])('is refused and not shown: %s [F15] [S3.22]', (url) => {
+  ])('is rejected and not included in the message: %s [S3.22]', (url) => {
     for (const found of [
       errors({ url }),
       errorsOf(notify.check({ type: 'Webhook', template: 'x', url }, {}, 'notify')),
@@ -30,10 +30,10 @@ describe('user information in a URL', () => {
     'https://host.example/a@b',
     'https://host.example/?to=ops@example.org',
     'https://{{ .params.h }}/@x',
-  ])('is not seen in %s [F15]', (url) => expect(errors({ url })).toEqual([]));
+  ])('is not detected in %s', (url) => expect(errors({ url })).toEqual([]));
 });
 
-describe('header Host [S3.23]', () => {
+describe('the Host header [S3.23]', () => {
   const url = 'https://host.example:8443/';
   it.each([
     ['host.example:8443', true],
@@ -42,7 +42,7 @@ describe('header Host [S3.23]', () => {
     ['host.example', false],
     ['other.example', false],
     ['host.example:8443@other.example', false],
-  ])('%s is taken: %s [F15]', (host, isTaken) => {
+  ])('%s is accepted: %s', (host, isTaken) => {
     const found = errors({ url, headers: { host } });
     if (isTaken) expect(found).toEqual([]);
     else {

@@ -28,7 +28,7 @@ const stage = (name: string, more: Loose = {}): Loose => ({
 });
 
 describe('unused parameters', () => {
-  it('are told, each where it is declared [S2.5]', () => {
+  it('are reported where they are declared [S2.5]', () => {
     const actions = [http('a', 'https://x.example/{{ .params.used }}')];
     expect(brief(validateWorkflow(workflow(actions, [{ name: 'used' }, { name: 'idle' }])))).toEqual([
       'warning UnusedParameter spec.parameters[1]',
@@ -39,7 +39,7 @@ describe('unused parameters', () => {
     ['a condition', http('a', undefined, { when: 'params.x == "1"' })],
     ['a condition over all parameters', http('a', undefined, { when: 'size(params) > 0' })],
     ['a rollback', http('a', undefined, { rollback: { http: { url: 'https://x.example/$(params.x)' } } })],
-  ])('are not those that %s reads', (_, action) => {
+  ])('do not include those that %s reads', (_, action) => {
     const found = validateWorkflow(workflow([action], [{ name: 'x' }]));
     expect(found.filter(({ reason }) => reason === 'UnusedParameter')).toEqual([]);
   });
@@ -50,19 +50,19 @@ describe('outputs', () => {
     validateWorkflow(workflow([http('a'), http('b', `https://x.example/{{ .outputs.a.${path} }}`)]));
 
   it.each(['phase', 'httpResponse.statusCode', 'httpResponse.body', 'created.0.name'])(
-    'that an HTTP action has: %s',
+    'of an HTTP action can be referenced: %s',
     (path) => expect(read(path)).toEqual([]),
   );
 
   it.each([
-    ['httpResponse', 'is not a single value; name one of statusCode, body'],
+    ['httpResponse', 'is not a single value; use one of statusCode, body'],
     ['httpResponse.status', 'has no field "status"; it has statusCode, body'],
     ['httpResponse.body.id', 'is a single value and has no field "id"'],
     ['jobRef.name', 'an action of type HTTP has no output "jobRef"; it has phase, httpResponse'],
     ['result', 'has no output "result"'],
-    ['created.name', 'is a list; name an entry by its number'],
-    ['phase.x', 'phase is a text'],
-  ])('that it can never have: %s [S2.10]', (path, message) => {
+    ['created.name', 'is a list; select an entry by index'],
+    ['phase.x', 'phase is a string'],
+  ])('that an HTTP action can never have are rejected: %s [S2.10]', (path, message) => {
     const [problem] = read(path);
     expect(problem).toMatchObject({
       severity: 'error',
@@ -72,7 +72,7 @@ describe('outputs', () => {
     expect(problem?.message).toContain(message);
   });
 
-  it('may be missing where a default is written', () => {
+  it('may be missing if the placeholder has a default', () => {
     expect(read('jobRef.name | default "none"')).toEqual([]);
   });
 });
@@ -104,7 +104,7 @@ describe('unreachable stages', () => {
       [],
     ],
     [
-      'a failure of a stage that lets the plan go on',
+      'a failure of a stage that lets the plan continue',
       [stage('a', { failurePolicy: 'Continue' }), stage('b', failed)],
       {},
       [],
@@ -114,12 +114,12 @@ describe('unreachable stages', () => {
     ['a mode', [stage('a'), stage('b', { when: 'mode == "delete"' })], {}, []],
   ])('%s', (_, stages, more, expected) => expect(judge(stages, more)).toEqual(expected));
 
-  it('are not guessed where a parameter decides', () => {
+  it('are not reported if the condition depends on a parameter', () => {
     const stages = [stage('a'), stage('b', { when: 'params.x == "1" && phases.a == "Failed"' })];
     expect(judge(stages, { globalParams: [{ name: 'x', value: '0' }] })).toEqual([]);
   });
 
-  it('are looked for in bounded time', () => {
+  it('are detected in bounded time', () => {
     const names = Array.from({ length: 12 }, (_, index) => `s${index}`);
     const when = names.map((name) => `phases.${name} == "Failed"`).join(' && ');
     const stages = names.map((name) => stage(name));
@@ -129,7 +129,7 @@ describe('unreachable stages', () => {
   });
 });
 
-describe('Localizations of one plan', () => {
+describe('Localizations in one plan', () => {
   const localization = (name: string, priority?: number, more: Loose = {}): Loose => ({
     name,
     type: 'Localization',
@@ -151,7 +151,7 @@ describe('Localizations of one plan', () => {
     );
   const at = 'spec.stages[0].workflows[0].workflowRef(dr/w).spec.actions[1].localization.priority';
 
-  it('warn when chance decides which of them wins [S3.34]', () => {
+  it('cause a warning if equal priorities make the result unpredictable [S3.34]', () => {
     expect(check(localization('one'), localization('two', 500))).toEqual([`warning EqualPriority ${at}`]);
   });
 
@@ -167,12 +167,12 @@ describe('Localizations of one plan', () => {
     ['another cluster', [localization('one'), localization('two', 500, { namespace: 'cluster-b' })]],
     ['the same Localization', [localization('one'), { ...localization('one', 500), name: 'two' }]],
     ['a delete', [localization('one'), localization('two', 500, { operation: 'Delete' })]],
-  ])('do not warn for %s', (_name, actions) => {
+  ])('cause no warning for %s', (_name, actions) => {
     expect(check(...actions)).toEqual([]);
   });
 });
 
-describe('names that parameters make', () => {
+describe('names rendered from parameters', () => {
   const subscription = (block: Loose): Loose => ({
     name: 's',
     type: 'Subscription',
@@ -197,7 +197,7 @@ describe('names that parameters make', () => {
       plan,
     );
 
-  it('are too long [S6.3]', () => {
+  it('cause a warning if they are too long [S6.3]', () => {
     const [problem] = check(subscription({ namespace: 'team-{{ .params.x }}' }), 'n'.repeat(60));
     expect(problem).toMatchObject({
       severity: 'warning',
@@ -207,7 +207,7 @@ describe('names that parameters make', () => {
     expect(problem?.message).toContain('has 65 characters; at most 63');
   });
 
-  it('have characters that are not allowed', () => {
+  it('cause a warning if they contain invalid characters', () => {
     expect(brief(check(subscription({ name: 'web-$(params.x)' }), 'Site_B'))).toEqual([
       `warning InvalidName ${at}.subscription.name`,
     ]);
@@ -221,7 +221,7 @@ describe('names that parameters make', () => {
     ]);
   });
 
-  it('are found in manifests', () => {
+  it('are checked in manifests', () => {
     const manifest = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: c-{{ .params.x }}\n';
     expect(brief(check(resource(manifest), 'x'.repeat(260)))).toEqual([
       `warning InvalidName ${at}.resource.manifest`,
@@ -229,14 +229,14 @@ describe('names that parameters make', () => {
     expect(check(resource(manifest), 'short')).toEqual([]);
   });
 
-  it('are left alone while they hold outputs', () => {
+  it('are not checked if they reference outputs', () => {
     const actions = [http('a'), { ...subscription({ name: 'web-{{ .outputs.a.httpResponse.body }}' }) }];
     expect(checkPlan({ stages: [stage('a')] }, workflow(actions))).toEqual([]);
   });
 });
 
-describe('fields that a kind does not have', () => {
-  it('are told with the field that was meant', () => {
+describe('unknown fields', () => {
+  it('are reported with a suggestion', () => {
     const spec = {
       stages: [{ name: 'a', paralell: true, workflows: [{ workflowRef: { name: 'w', kind: 'X' } }] }],
       failure_policy: 'Stop',
@@ -251,7 +251,7 @@ describe('fields that a kind does not have', () => {
     expect(found[2]?.message).toContain('did you mean failurePolicy?');
   });
 
-  it('are found in rollbacks, and not in blocks that are stored as they are', () => {
+  it('are found in rollbacks, but not in free-form blocks', () => {
     const spec = {
       actions: [
         {
@@ -267,7 +267,7 @@ describe('fields that a kind does not have', () => {
     ]);
   });
 
-  it('are searched in values of any shape', () => {
+  it('can be searched for in values of any shape', () => {
     for (const spec of [undefined, null, 3, [], { stages: 3 }, { stages: [null, [[]]] }]) {
       expect(unknownFields('DRPlan', spec)).toEqual([]);
     }

@@ -76,7 +76,7 @@ const brief = (problems: Problem[]): string[] =>
   problems.map((problem) => `${problem.severity} ${problem.reason} ${problem.path}`);
 
 describe('valid workflows', () => {
-  it('of every type have nothing to say', () => {
+  it('with actions of every type report no problems', () => {
     const actions = [
       http(),
       job(),
@@ -89,7 +89,7 @@ describe('valid workflows', () => {
     expect(check(...actions)).toEqual([]);
   });
 
-  it('as the original wrote them: nested bodies, a multiplier as text, both kinds of placeholder [S1.2]', () => {
+  it('can use the bcs-drplan-controller format: nested bodies, a string multiplier, both placeholder styles [S1.2]', () => {
     const problems = validateWorkflow(
       workflow(
         [
@@ -132,18 +132,18 @@ describe('shape', () => {
     [workflow([http('a', { retryPolicy: { limit: -1 } })]), 'spec.actions[0].retryPolicy.limit'],
     [workflow([http()], { failurePolicy: 'Stop' }), 'spec.failurePolicy'],
     [workflow([http()], { parameters: [{ name: 'x', default: {} }] }), 'spec.parameters[0].default'],
-  ])('%j is refused at %s [S1.9]', (value, path) => {
+  ])('%j is rejected at %s [S1.9]', (value, path) => {
     const [problem] = validateWorkflow(value);
     expect(problem).toMatchObject({ severity: 'error', path, reason: 'InvalidField' });
   });
 
-  it('names the value and what is allowed [S1.9]', () => {
+  it('reports the value and the allowed values [S1.9]', () => {
     const [policy] = validateWorkflow(workflow([http()], { failurePolicy: 'Stop' }));
-    expect(policy?.message).toBe('is "Stop"; allowed are FailFast, Continue');
+    expect(policy?.message).toBe('is "Stop"; must be one of FailFast, Continue');
     const [timeout] = check(http('a', { timeout: '5 minutes' }));
     expect(timeout?.message).toBe('is "5 minutes"; must be a duration such as 30s, 5m or 1h30m');
     const [type] = check(http('a', { type: 'Http' }));
-    expect(type?.message).toBe(`is "Http"; allowed are ${ACTION_TYPES.join(', ')}`);
+    expect(type?.message).toBe(`is "Http"; must be one of ${ACTION_TYPES.join(', ')}`);
   });
 });
 
@@ -166,7 +166,7 @@ const nest = (name: string, block: Loose, more: Loose = {}): Loose => ({
 describe('rules', () => {
   const cases: [string, Loose[], string[]][] = [
     [
-      'a nested plan has a name that a plan can have, and is never run again by itself',
+      'a nested plan needs a valid name and is never retried automatically',
       [
         nest('a', { name: 'Inner Plan' }),
         nest(
@@ -185,19 +185,19 @@ describe('rules', () => {
       ],
     ],
     ['names are unique', [http('a'), http('a')], ['error DuplicateName spec.actions[1].name']],
-    ['the block is there', [http('a', { http: undefined })], ['error InvalidField spec.actions[0].http']],
+    ['the type\'s block is required', [http('a', { http: undefined })], ['error InvalidField spec.actions[0].http']],
     [
-      'a foreign block is ignored',
+      'a block of another type is ignored',
       [http('a', { job: { template: {} } })],
       ['warning IgnoredField spec.actions[0].job'],
     ],
     [
-      'unknown types and misplaced fields are refused',
+      'unknown types and misplaced fields are rejected',
       [http('a', { type: 'Pulumi' }), http('b', { target: { kubeconfigSecretRef: { name: 'x' } } })],
       ['error InvalidField spec.actions[0].type', 'error UnsupportedField spec.actions[1].target'],
     ],
     [
-      'a hook is one of eight, and a revert waits for nobody',
+      'hookType must be one of the eight types, and an approval cannot be a rollback hook',
       [
         http('a', { hookType: 'test' }),
         http('b', {
@@ -218,7 +218,7 @@ describe('rules', () => {
       ],
     ],
     [
-      'hookCleanup belongs to what makes objects',
+      'hookCleanup applies only to actions that create objects',
       [
         http('a', { hookCleanup: { beforeCreate: true } }),
         http('b', { hookCleanup: { onSucces: true, onSuccess: 'yes' } }),
@@ -229,12 +229,12 @@ describe('rules', () => {
       ],
     ],
     [
-      'hookCleanup of an action that makes none is ignored',
+      'hookCleanup is ignored on an action that creates no objects',
       [http('a', { hookCleanup: { beforeCreate: true } })],
       ['warning IgnoredField spec.actions[0].hookCleanup'],
     ],
     [
-      'a hook waits for nothing that comes after it',
+      'dependencies must not contradict the hook order',
       [
         http('main'),
         http('pre', { hookType: 'pre-install', dependsOn: ['main'] }),
@@ -247,7 +247,7 @@ describe('rules', () => {
       ],
     ],
     [
-      'a target belongs to types that can act elsewhere, and names a Secret',
+      'a target needs a type that supports other clusters, and a valid Secret name',
       [
         http('a', {
           type: 'KubernetesResource',
@@ -269,7 +269,7 @@ describe('rules', () => {
       ],
     ],
     [
-      'an approval has approvers, enough of them, and a time that ends it',
+      'an approval needs enough approvers and a valid timeout',
       [
         ask('a', { approvers: { users: ['alice', 'bob'] }, timeout: '24h' }),
         ask('b', { approvers: {} }),
@@ -293,7 +293,7 @@ describe('rules', () => {
       ],
     ],
     [
-      'a message has one address of its own kind, and tells no secret',
+      'a notification needs one destination that matches its type, and must not contain secrets',
       [
         tell('a', { type: 'Webhook', url: 'https://x.example/{{ .params.p | default "a" }}' }),
         tell('b', {
@@ -318,7 +318,7 @@ describe('rules', () => {
       ],
     ],
     [
-      'an e-mail has addresses, and a password only over TLS',
+      'an email needs valid addresses, and credentials need TLS',
       [
         tell('a', {
           type: 'Email',
@@ -348,7 +348,7 @@ describe('rules', () => {
       ],
     ],
     [
-      'a wait is for a time or for an object',
+      'a wait needs either a duration or an object',
       [
         wait('a', { duration: '30s' }),
         wait('b', {}),
@@ -370,7 +370,7 @@ describe('rules', () => {
       ],
     ],
     [
-      'a wait for an object has one condition, which can be evaluated',
+      'a wait for an object needs exactly one valid condition',
       [
         wait('a', { for: watched, condition: 'object.status.phase == "Running"' }),
         wait('b', { for: watched, condition: 'object == null' }),
@@ -411,7 +411,7 @@ describe('rules', () => {
       ],
     ],
     [
-      '[F26] a timeout of 0s, which means none, more than 100 retries, and any success codes',
+      'a timeout of 0s (none), more than 100 retries and any success codes are allowed',
       [
         http('a', { timeout: '0s', retryPolicy: { limit: 5000 } }),
         http('b', {
@@ -425,7 +425,7 @@ describe('rules', () => {
       ['warning SuspectField spec.actions[2].http.successCodes[0]'],
     ],
     [
-      'multipliers are numbers from 1',
+      'multipliers are numbers of at least 1',
       [
         http('a', { retryPolicy: { backoffMultiplier: 'fast' } }),
         http('b', { retryPolicy: { backoffMultiplier: 0.5 } }),
@@ -445,14 +445,14 @@ describe('rules', () => {
       [http('a', { dependsOn: ['b'] }), http('b', { dependsOn: ['a'] })],
       ['error DependencyCycle spec.actions'],
     ],
-    ['conditions can be read', [http('a', { when: 'outputs.' })], ['error InvalidWhen spec.actions[0].when']],
+    ['conditions must parse', [http('a', { when: 'outputs.' })], ['error InvalidWhen spec.actions[0].when']],
     [
       'outputs exist',
       [http('a', { http: { url: 'https://x/{{ .outputs.b.httpResponse.body }}' } })],
       ['error UndefinedOutput spec.actions[0].http'],
     ],
     [
-      'placeholders can be filled in',
+      'placeholders must be valid',
       [http('a', { http: { url: 'https://x/{{ .params.x | upper }}' } })],
       ['error InvalidPlaceholder spec.actions[0].http.url'],
     ],
@@ -507,7 +507,7 @@ describe('rules', () => {
       ['error InvalidJob spec.actions[0].job.template.spec.template.spec.restartPolicy'],
     ],
     [
-      'pods of Jobs have containers',
+      'Job pods have containers',
       [job({}, { restartPolicy: 'Never', containers: [] })],
       ['error InvalidJob spec.actions[0].job.template.spec.template.spec.containers'],
     ],
@@ -518,12 +518,12 @@ describe('rules', () => {
       ['error InvalidManifest spec.actions[0].resource.manifest'],
     ],
     [
-      'manifests have an end',
+      'manifests are not recursive',
       [resource({ manifest: 'apiVersion: v1\nkind: ConfigMap\nmetadata: &m {name: a, again: *m}' })],
       ['error InvalidManifest spec.actions[0].resource.manifest'],
     ],
     [
-      'manifests are not endlessly deep',
+      'manifests have a depth limit',
       [
         resource({
           manifest: `apiVersion: v1\nkind: X\nmetadata: {name: a}\nd: ${'['.repeat(300)}${']'.repeat(300)}`,
@@ -537,7 +537,7 @@ describe('rules', () => {
       ['error InvalidName spec.actions[0].resource.manifest'],
     ],
     [
-      'names of Namespaces are shorter',
+      'Namespace names have a lower length limit',
       [
         resource({ manifest: `apiVersion: v1\nkind: Namespace\nmetadata: {name: ${'n'.repeat(64)}}` }),
         {
@@ -550,7 +550,7 @@ describe('rules', () => {
       ['error InvalidName spec.actions[0].resource.manifest'],
     ],
     [
-      'names leave room for their placeholders',
+      'the literal part of a templated name must be within the length limit',
       [
         resource({
           manifest: `apiVersion: v1\nkind: X\nmetadata: {name: "${'n'.repeat(254)}{{ .planName }}"}`,
@@ -577,7 +577,7 @@ describe('rules', () => {
       ],
     ],
     [
-      'manifests hold objects',
+      'manifests contain objects',
       [resource({ manifest: '# nothing' })],
       ['error InvalidManifest spec.actions[0].resource.manifest'],
     ],
@@ -587,7 +587,7 @@ describe('rules', () => {
       ['error InvalidManifest spec.actions[0].resource.manifest'],
     ],
     [
-      '[F7] labels and annotations are text',
+      'labels and annotations are strings',
       [
         resource({
           manifest: `{apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {version: 1.10, ok: "1", gone: ~}, annotations: {enabled: yes}}}`,
@@ -599,7 +599,7 @@ describe('rules', () => {
       ],
     ],
     [
-      '[F7] selectors, labels of templates and the data of a ConfigMap are text',
+      'selectors, template labels and ConfigMap data are strings',
       [
         resource({
           manifest: `{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: on, b: 0755}}
@@ -614,7 +614,7 @@ describe('rules', () => {
       ],
     ],
     [
-      '[F7] what a kind of others calls metadata, and what is deleted, is not judged',
+      'nested metadata of custom kinds and objects to be deleted are not checked',
       [
         resource({
           manifest:
@@ -631,7 +631,7 @@ describe('rules', () => {
       [],
     ],
     [
-      '[F8] a merge patch that replaces a list of named items is warned of, a strategic one is not',
+      'a merge patch that replaces a list of named items warns, but a strategic merge patch does not',
       [
         resource(
           { operation: 'Patch', manifest: CONTAINERS },
@@ -649,7 +649,7 @@ describe('rules', () => {
       ],
     ],
     [
-      '[F8] a List counts as its items',
+      'the items of a List are validated',
       [
         resource({
           manifest: `{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}]}`,
@@ -664,7 +664,7 @@ describe('rules', () => {
       ['error InvalidManifest spec.actions[1].resource.manifest'],
     ],
     [
-      'fields of other operations are told',
+      'fields of other operations warn',
       [resource({ force: true, patchType: 'merge' })],
       [
         'warning IgnoredField spec.actions[0].resource.force',
@@ -696,7 +696,7 @@ describe('rules', () => {
       [],
     ],
     [
-      'a templated operation may become Patch',
+      'a templated operation may render to Patch',
       [resource({ operation: '{{ .planName }}' })],
       ['warning MissingRollback spec.actions[0].resource.operation'],
     ],
@@ -707,7 +707,7 @@ describe('rules', () => {
       ['error InvalidField spec.actions[0].rollback.type'],
     ],
     [
-      'a rollback without a type has that of its action',
+      'a rollback without a type inherits the type of its action',
       [http('a', { rollback: { resource: { manifest: 'a' } } })],
       [
         'warning IgnoredField spec.actions[0].rollback.resource',
@@ -735,12 +735,12 @@ describe('rules', () => {
       ['warning ApplyLater spec.actions[0].localization.spec.overridePolicy'],
     ],
     [
-      'flat and nested exclude each other',
+      'flat and nested bodies are mutually exclusive',
       [localization({ feed, spec: { feed } })],
       ['error AmbiguousBody spec.actions[0].localization.spec'],
     ],
     [
-      'overrides fit their type',
+      'overrides match their type',
       [
         localization({
           feed,
@@ -763,7 +763,7 @@ describe('rules', () => {
       ['error MissingRollback spec.actions[0].localization.operation'],
     ],
     [
-      'execution per cluster is for Subscriptions that are waited for',
+      'per-cluster execution applies only to Subscriptions with waitReady',
       [
         subscription({}, { clusterExecutionMode: 'PerCluster', maxConcurrentClusters: 2 }),
         subscription({}, { name: 'b', clusterExecutionMode: 'PerCluster', waitReady: false }),
@@ -799,7 +799,7 @@ describe('rules', () => {
     ],
     // HelmChart
     [
-      'a HelmChart needs repo, chart and targetNamespace, a Patch only what it changes',
+      'a HelmChart needs repo, chart and targetNamespace, but a Patch needs only the changed fields',
       [
         helmChart({ spec: { repo: 'charts.example.org', chart: 'web' } }),
         helmChart(
@@ -843,7 +843,7 @@ describe('rules', () => {
     expect(brief(check(...actions))).toEqual(expected);
   });
 
-  it('Argo warns, other executors are refused [S1.14]', () => {
+  it('warns about the Argo executor and rejects unknown executors [S1.14]', () => {
     const executor = (type: string): string[] =>
       brief(validateWorkflow(workflow([http()], { executor: { type } })));
     expect(executor('Native')).toEqual([]);
@@ -860,13 +860,12 @@ describe('rules', () => {
       'error InvalidParameter spec.parameters[0].default',
     ]);
     expect(declare({ valueFrom: {} })).toEqual(['error UnsupportedField spec.parameters[0].valueFrom']);
-    // [F16]
     expect(declare({ default: '{{ .params.y }}' })).toEqual([
       'warning LiteralPlaceholder spec.parameters[0].default',
     ]);
   });
 
-  it('cannot be overflown by depth or size', () => {
+  it('rejects a spec that is too deep or too large', () => {
     let deep: unknown = 'x';
     for (let level = 0; level < 100_000; level += 1) deep = { a: deep };
     expect(brief(check(job({}, deep as Loose)))).toEqual(['error TooComplex spec']);
@@ -904,7 +903,7 @@ describe('any JSON value', () => {
       })),
     );
 
-  it('gives problems, never an exception', () => {
+  it('returns problems and never throws', () => {
     fc.assert(
       fc.property(
         fc.oneof(
@@ -922,7 +921,7 @@ describe('any JSON value', () => {
     );
   });
 
-  it('is never passed over silently when it is not a workflow', () => {
+  it('is rejected if it is not a workflow', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         expect(errorsOf(validateWorkflow(value))).not.toEqual([]);
