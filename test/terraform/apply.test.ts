@@ -89,12 +89,12 @@ it('stores each complete state snapshot while the engine is running [T8.4]', asy
 describe('the interrupt matrix [T7.7] [T8.7]', () => {
   it('a requested interrupt sends one SIGINT, saves the state, taints the slow resource and ends as cancelled', async () => {
     const apply = await applying();
-    await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'somebody asked' } });
+    await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'requested by a user' } });
     const result = await apply.result();
     expect(result.end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 1 } });
     expect(verdictOf(result)).toMatchObject({
       phase: 'cancelled',
-      message: 'somebody asked',
+      message: 'requested by a user',
       isPartial: true,
     });
     expect(await inState()).toEqual(['first whole', 'slow tainted']);

@@ -123,7 +123,7 @@ describe('invalid input is rejected with the path, the value and what is allowed
   });
 });
 
-describe('rights', () => {
+describe('permissions', () => {
   it('a run requires the verbs for its operations and use of its workspace\'s service account [T1.5]', async () => {
     const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
     await planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only' }));
