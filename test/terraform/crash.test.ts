@@ -95,7 +95,7 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
     expect(await inState()).toEqual(['first', 'slow']);
   });
 
-  it.each(['POST state', 'PUT result'])('at %s: the result in the folder counts', async (request) => {
+  it.each(['POST state', 'PUT result'])('at %s: the result is recovered from the operation directory', async (request) => {
     const apply = await rig.planned({ files: noting('first') });
     const struck = rig.killAt(apply, request, 'before');
     const pid = await apply.start();
