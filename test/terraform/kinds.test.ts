@@ -1,4 +1,4 @@
-/** The definitions of the kinds of Terraform runs, on the real API server: what they let in, and what they refuse. */
+/** What the Terraform CRDs accept and reject on a real API server. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import type { TERRAFORM_KIND_NAMES } from '../../api/terraform/kind-names.js';
@@ -11,7 +11,7 @@ type Kind = keyof typeof TERRAFORM_KIND_NAMES;
 let stack: Stack;
 
 beforeAll(async () => {
-  // What admission and the bridge say besides is another test's.
+  // Other tests cover the checks that admission and the bridge add.
   stack = await openStack('terraform-kinds', { admission: 'disabled' });
 });
 afterAll(() => stack.close());
@@ -23,7 +23,7 @@ const create = (kind: Kind, spec: object): Promise<KubeObject> =>
     metadata: { name: unique('x'), namespace: stack.namespace },
     spec,
   });
-/** What the definitions fill in. */
+/** Defaults that the CRDs apply. */
 const DEFAULTS: Partial<Record<Kind, object>> = {
   Workspace: { engine: 'terraform' },
   TerraformRun: { type: 'plan_and_apply' },
@@ -33,11 +33,11 @@ const workspace = (more: object = {}) => ({ configuration: CONFIGURATION, ...mor
 const run = (more: object = {}) => ({ workspaceRef: { name: 'app' }, ...more });
 const archive = (url: string) => ({ configuration: { archive: { url, sha256: 'a'.repeat(64) } } });
 
-describe('a definition lets in', () => {
+describe('the CRDs accept', () => {
   it.each<[string, Kind, object]>([
     ['the smallest workspace', 'Workspace', workspace()],
     [
-      'a workspace with everything around it',
+      'a workspace with many optional fields',
       'Workspace',
       workspace({
         engine: 'opentofu',
@@ -66,15 +66,15 @@ describe('a definition lets in', () => {
         driftCheckTimeZone: 'Asia/Shanghai',
       }),
     ],
-    ['an archive at a port of its own', 'Workspace', archive('https://files.example.com:8443/app.tgz')],
+    ['an archive URL with a custom port', 'Workspace', archive('https://files.example.com:8443/app.tgz')],
     ['the smallest run', 'TerraformRun', run()],
     [
-      'a plan of another configuration',
+      'a plan-only run with its own configuration',
       'TerraformRun',
       run({ type: 'plan_only', configuration: CONFIGURATION }),
     ],
     [
-      'a target with a key of for_each',
+      'a target with a for_each key',
       'TerraformRun',
       run({ targets: ['module.a["x y"].terraform_data.b[0]'] }),
     ],
@@ -89,26 +89,26 @@ describe('a definition lets in', () => {
       { source: { name: 'network', namespace: 'base' }, target: { name: 'app' } },
     ],
     [
-      'a chat',
+      'a chat notification target',
       'NotificationTarget',
       { notificationType: 'lark_robot', endpointUrlFrom: { name: 'chat', key: 'url' } },
     ],
   ])('%s', async (_, kind, spec) => {
-    // What it lets in, it keeps.
+    // No accepted field is pruned.
     expect((await create(kind, spec)).spec).toEqual({ ...DEFAULTS[kind], ...spec });
   });
 });
 
-describe('a definition refuses, and says what is allowed:', () => {
+describe('the CRDs reject, with a helpful message,', () => {
   it.each<[string, Kind, object, RegExp]>([
     [
-      'no source of the configuration',
+      'a configuration with no source',
       'Workspace',
       workspace({ configuration: {} }),
       /exactly one of files, configMapRef, git and archive/,
     ],
     [
-      'two sources',
+      'a configuration with two sources',
       'Workspace',
       workspace({ configuration: { ...CONFIGURATION, configMapRef: { name: 'x' } } }),
       /exactly one of files, configMapRef, git and archive/,
@@ -120,7 +120,7 @@ describe('a definition refuses, and says what is allowed:', () => {
       /spec\.configuration\.git\.url.*\^https/,
     ],
     [
-      'a ref that is an option',
+      'a git ref that is a command-line option',
       'Workspace',
       workspace({ configuration: { git: { url: 'https://example.com/a', ref: '--upload-pack=x' } } }),
       /spec\.configuration\.git\.ref/,
@@ -132,16 +132,16 @@ describe('a definition refuses, and says what is allowed:', () => {
       /spec\.configuration\.archive\.url/,
     ],
     [
-      'an engine that is none',
+      'an unknown engine',
       'Workspace',
       workspace({ engine: 'pulumi' }),
       /spec\.engine: Unsupported value: "pulumi": supported values: "terraform", "opentofu"/,
     ],
     ['a range of versions', 'Workspace', workspace({ terraformVersion: '~> 1.5' }), /spec\.terraformVersion/],
-    ['a folder outside', 'Workspace', workspace({ workdir: '../other' }), /spec\.workdir/],
-    ['a duration that is none', 'Workspace', workspace({ planTimeout: 'soon' }), /spec\.planTimeout/],
+    ['a workdir outside the configuration', 'Workspace', workspace({ workdir: '../other' }), /spec\.workdir/],
+    ['an invalid duration', 'Workspace', workspace({ planTimeout: 'soon' }), /spec\.planTimeout/],
     [
-      'an approval that may take too long',
+      'an excessive approval timeout',
       'Workspace',
       workspace({ approval: { timeout: '721h' } }),
       /spec\.approval\.timeout.*at most 720h/,
@@ -150,7 +150,7 @@ describe('a definition refuses, and says what is allowed:', () => {
       'a variable with no value',
       'Workspace',
       workspace({ variables: [{ key: 'a' }] }),
-      /spec\.variables\[0\].*either value or valueFrom/,
+      /spec\.variables\[0\].*exactly one of value and valueFrom/,
     ],
     [
       'a variable with two sources',
@@ -163,135 +163,135 @@ describe('a definition refuses, and says what is allowed:', () => {
           },
         ],
       }),
-      /either secretKeyRef or configMapKeyRef/,
+      /exactly one of secretKeyRef and configMapKeyRef/,
     ],
     [
-      'an expression in the environment',
+      'an HCL expression in an environment variable',
       'Workspace',
       workspace({ variables: [{ key: 'A', value: '1', variableType: 'environment', valueFormat: 'hcl' }] }),
       /only for terraform variables/,
     ],
     [
-      'a pool without its mode',
+      'agentPool without executionMode agent',
       'Workspace',
       workspace({ agentPool: 'eu' }),
-      /agentPool belongs to executionMode agent/,
+      /agentPool is required for executionMode agent, and not allowed otherwise/,
     ],
     [
-      'a mode without its pool',
+      'executionMode agent without agentPool',
       'Workspace',
       workspace({ executionMode: 'agent' }),
-      /executionMode agent, which needs it/,
+      /agentPool is required for executionMode agent/,
     ],
     [
-      'a Job without its mode',
+      'job without executionMode k8s',
       'Workspace',
       workspace({ job: { image: 'x' } }),
-      /job belongs to executionMode k8s/,
+      /job is required for executionMode k8s, and not allowed otherwise/,
     ],
     [
-      'an apply by itself where nothing is applied',
+      'autoApply in a plan-only workspace',
       'Workspace',
       workspace({ planOnly: true, autoApply: true }),
-      /planOnly and autoApply exclude each other/,
+      /planOnly and autoApply are mutually exclusive/,
     ],
     [
-      'a list that nothing reads',
+      'outputsAllowed without outputsSharing specific',
       'Workspace',
       workspace({ outputsAllowed: ['a'] }),
-      /outputsAllowed belongs to outputsSharing specific/,
+      /outputsAllowed requires outputsSharing specific/,
     ],
     [
-      'a stage that is none',
+      'an unknown run task stage',
       'Workspace',
       workspace({ runTasks: [{ name: 'a', stages: ['pre_destroy'] }] }),
       /stages\[0\]: Unsupported value: "pre_destroy"/,
     ],
     [
-      'an event that is none',
+      'an unknown notification event',
       'Workspace',
       workspace({ notifications: [{ name: 'a', events: ['all'] }] }),
       /events\[0\]: Unsupported value: "all"/,
     ],
     [
-      'a drift window of no length',
+      'an empty drift check window',
       'Workspace',
       workspace({ driftCheckStartTime: '07:00', driftCheckEndTime: '07:00' }),
-      /the window has no length/,
+      /must differ, or the window is empty/,
     ],
     [
-      'a time of day that is none',
+      'an invalid time of day',
       'Workspace',
       workspace({ driftCheckStartTime: '24:00' }),
       /spec\.driftCheckStartTime/,
     ],
     [
-      'drift checks without a pause',
+      'a drift check interval that is too short',
       'Workspace',
       workspace({ driftCheckInterval: 5 }),
       /spec\.driftCheckInterval.*greater than or equal to 15/,
     ],
-    ['a type that is none', 'TerraformRun', run({ type: 'apply' }), /spec\.type: Unsupported value: "apply"/],
+    ['an unknown run type', 'TerraformRun', run({ type: 'apply' }), /spec\.type: Unsupported value: "apply"/],
     [
-      'a configuration to apply',
+      'a run that would apply its own configuration',
       'TerraformRun',
       run({ configuration: CONFIGURATION }),
       /configuration is only for type plan_only/,
     ],
     [
-      'an apply by itself that the workspace has not said',
+      'autoApply enabled on a run',
       'TerraformRun',
       run({ autoApply: true }),
       /autoApply can only be false here/,
     ],
     [
-      'a reconcile of a part',
+      'a reconcile run with targets',
       'TerraformRun',
       run({ reconcile: true, targets: ['terraform_data.a'] }),
-      /reconcile is for type plan_and_apply without targets/,
+      /reconcile requires type plan_and_apply and no targets/,
     ],
-    ['a target that is an option', 'TerraformRun', run({ targets: ['-destroy'] }), /spec\.targets\[0\]/],
+    ['a target that is a command-line option', 'TerraformRun', run({ targets: ['-destroy'] }), /spec\.targets\[0\]/],
     [
       '101 targets',
       'TerraformRun',
       run({ targets: Array.from({ length: 101 }, (_, i) => `terraform_data.a[${i}]`) }),
       /spec\.targets: Too many: 101: must have at most 100 items/,
     ],
-    ['a task by another protocol', 'RunTask', { endpointUrl: 'ftp://example.com' }, /spec\.endpointUrl/],
+    ['a task URL with an unsupported scheme', 'RunTask', { endpointUrl: 'ftp://example.com' }, /spec\.endpointUrl/],
     [
-      'a task that may take all day',
+      'an excessive maxRunSeconds',
       'RunTask',
       { endpointUrl: 'https://example.com', maxRunSeconds: 86_400 },
       /spec\.maxRunSeconds.*less than or equal to 3600/,
     ],
     [
-      'a condition of triggers that is none',
+      'an unknown trigger condition',
       'RunTrigger',
       { source: { name: 'a' }, target: { name: 'b' }, triggerCondition: 'always' },
       /Unsupported value: "always"/,
     ],
     [
-      'a target without an address',
+      'a notification target without a URL',
       'NotificationTarget',
       { notificationType: 'webhook' },
-      /either endpointUrl or endpointUrlFrom/,
+      /exactly one of endpointUrl and endpointUrlFrom/,
     ],
     [
-      'headers for a bot',
+      'custom headers for a chat bot',
       'NotificationTarget',
       { notificationType: 'lark_robot', endpointUrl: 'https://example.com', customHeaders: { a: 'b' } },
       /customHeaders is only for webhooks/,
     ],
   ])('%s', async (_, kind, spec, message) => {
     const refused = await create(kind, spec).then(
-      () => 'let in',
+      () => 'accepted',
       (error: unknown) => String(error),
     );
     expect(refused).toMatch(/is invalid/);
     expect(refused).toMatch(message);
   });
 
-  it('a change of what a run is', async () => {
+  it('a change to a run\'s spec', async () => {
     const { metadata } = await create('TerraformRun', run());
     const key = {
       apiVersion: `${TERRAFORM_GROUP}/v1alpha1`,

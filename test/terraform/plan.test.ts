@@ -1,4 +1,4 @@
-/** A plan by the real engine, through a runner of its own process. */
+/** Plans with the real engine, with each runner in its own process. */
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ async function planned(options: PieceOptions) {
   return { plan, result, verdict: verdictOf(result) };
 }
 
-it('a plan is made, stored and read back, and says what changes [T6.1] [T6.2] [T4.4]', async () => {
+it('a plan is created, stored and read back, and lists its changes [T6.1] [T6.2] [T4.4]', async () => {
   const { plan, result, verdict } = await planned({
     files: `resource "terraform_data" "odd" {\n  for_each = toset(["a b", "c/d:e \\"f\\""])\n  input = each.key\n}\noutput "o" { value = 1 }\n`,
   });
@@ -50,7 +50,7 @@ it('a plan is made, stored and read back, and says what changes [T6.1] [T6.2] [T
   expect(steps.at(-1)).toBe(OPERATION_STEPS.indexOf('saving_plan'));
 });
 
-it('the exit code alone says whether anything changes: outputs count, nothing does not [T6.1]', async () => {
+it('only the exit code determines whether a plan has changes, and output changes count [T6.1]', async () => {
   const outputs = await planned({ files: 'output "o" { value = 1 }\n' });
   expect(outputs.verdict).toEqual({ phase: 'planned', hasChanges: true });
   expect(outputs.result.plan).toMatchObject({ add: 0, change: 0, destroy: 0, resources: [], outputs: ['o'] });
@@ -78,7 +78,7 @@ it('mode, targets and replacements reach the engine', async () => {
   });
 });
 
-/** Configurations that give no plan: files, what else is odd, reason and message. */
+/** Configurations that fail to plan: label, files, operation overrides, expected reason and expected message. */
 const REFUSED = [
   ['syntax', { 'main.tf': 'resource "x" {\n' }, {}, 'InitFailed', /init/],
   [
@@ -89,7 +89,7 @@ const REFUSED = [
     /main\.tf:2: .*Reference to undeclared local value/,
   ],
   [
-    'a provider that is not to be had',
+    'an unavailable provider',
     { 'main.tf': 'resource "null_resource" "x" {}\n' },
     {},
     'InitFailed',
@@ -117,22 +117,22 @@ const REFUSED = [
     /encryption/,
   ],
   [
-    'a workdir that is not there',
+    'a missing workdir',
     { 'main.tf': '' },
     { workdir: 'env/prod' },
     'InvalidConfiguration',
     /workdir is "env\/prod"/,
   ],
-  ['an archive that leads out', { '../x.tf': '' }, {}, 'InvalidArchive', /leads out of the archive/],
+  ['a path that escapes the archive', { '../x.tf': '' }, {}, 'InvalidArchive', /escapes the archive/],
   [
-    'an engine that is not here',
+    'a missing engine version',
     { 'main.tf': '' },
     { engine: { name: 'terraform', version: '1.2.3' } },
     'EngineNotFound',
-    /no terraform 1\.2\.3/,
+    /cannot find terraform 1\.2\.3/,
   ],
   [
-    'an archive that is not the one that was pinned',
+    'an archive that differs from the pinned one',
     { 'main.tf': '' },
     { inputs: { archive: '0'.repeat(64) } },
     'FetchFailed',
@@ -141,8 +141,8 @@ const REFUSED = [
   ['no configuration', { 'main.tf': '' }, { inputs: {} }, 'FetchFailed', /has no configuration/],
 ] as const;
 
-it('a plan that is not made says why [T5.2] [T5.3] [T2.4]', async () => {
-  // No provider is looked for on the network.
+it('a failed plan reports the reason [T5.2] [T5.3] [T2.4]', async () => {
+  // Prevents the engine from searching the network for providers.
   const cliConfigFile = join(rig.scratch, 'mirror.tfrc');
   await writeFile(
     cliConfigFile,
@@ -162,7 +162,7 @@ it('a plan that is not made says why [T5.2] [T5.3] [T2.4]', async () => {
   expect(ends.every(({ result }) => result.written === undefined)).toBe(true);
 });
 
-it('a state of a newer engine is not planned on [T5.3]', async () => {
+it('does not plan against a state written by a newer engine [T5.3]', async () => {
   const newer = {
     version: 4,
     terraform_version: '99.0.0',
@@ -194,22 +194,22 @@ it('a plan that takes too long is interrupted, then killed, and leaves no plan f
   expect(result.leftProcesses).toBe(1);
 });
 
-it('a plan that is cancelled ends at once, and what it left is discarded [T7.7]', async () => {
+it('a cancelled plan ends immediately, and its output is discarded [T7.7]', async () => {
   const plan = await rig.plan({
     files: 'output "o" { value = 1 }\n',
     order: { engine: await hanging('plan', 'trap "exit 1" INT; sleep 30 & wait') },
   });
   await plan.start();
   await pollFor('the plan', async () => (await plan.record()).state === 'started');
-  await plan.control({ kind: 'interrupt', order: { by: 'request', reason: 'somebody asked' } });
+  await plan.control({ kind: 'interrupt', order: { by: 'request', reason: 'requested by a user' } });
   const result = await plan.result();
-  expect(verdictOf(result)).toMatchObject({ phase: 'cancelled', message: 'somebody asked' });
+  expect(verdictOf(result)).toMatchObject({ phase: 'cancelled', message: 'requested by a user' });
   expect(result.end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 1 } });
 });
 
-it('what is told to stop before it has begun never begins [T7.1]', async () => {
+it('an operation that is revoked before it begins never starts [T7.1]', async () => {
   const plan = await rig.plan({ files: 'output "o" { value = 1 }\n' });
-  const reason = 'cancelled by somebody';
+  const reason = 'cancelled by a user';
   await good(rig.server.worker('POST', `/ops/v1/${plan.id}/revoke`, { kind: 'revoke', reason }));
   await gone(await plan.start());
   const { end } = JSON.parse(await readFile(plan.paths.result, 'utf8')) as OperationResult;
@@ -222,7 +222,7 @@ it('what is told to stop before it has begun never begins [T7.1]', async () => {
   expect(await plan.log()).not.toContain('change_summary');
 });
 
-/** An engine that does not come to an end with one of its commands; what it does otherwise is the real one's. */
+/** Wraps the real engine so that one subcommand hangs. */
 async function hanging(command: string, how = 'trap "" INT; sleep 30 & wait; wait') {
   const { terraformHere } = await import('./support/rig.js');
   const real = await terraformHere();
@@ -233,10 +233,10 @@ async function hanging(command: string, how = 'trap "" INT; sleep 30 & wait; wai
   return { ...real, path };
 }
 
-describe('what the engine sees is built [T5.4]', () => {
+describe('the engine\'s environment [T5.4]', () => {
   const show = (names: string[]): string => names.map((name) => `echo '${name}='"$${name}"`).join('; ');
 
-  it('of the host it sees what is passed on, and of the workspace its variables', async () => {
+  it('contains the workspace\'s variables and only the host variables that are passed through', async () => {
     const names = ['DROVER_CANARY', 'PASSED', 'OWN', 'TF_IN_AUTOMATION', 'TF_INPUT', 'HOME', 'NODE_OPTIONS'];
     const files = `resource "terraform_data" "x" {\n  provisioner "local-exec" {\n    command = "{ ${show(names).replaceAll('"', '\\"')}; } > '${rig.scratch}/env'"\n  }\n}\n`;
     const apply = await rig.planned({
@@ -252,7 +252,7 @@ describe('what the engine sees is built [T5.4]', () => {
     );
   });
 
-  it('its temporary folder is inside that of the operation, by a name that is short enough for the sockets of providers', async () => {
+  it('has a temporary directory inside the operation\'s, with a path short enough for provider sockets', async () => {
     const files = `resource "terraform_data" "x" {\n  provisioner "local-exec" { command = "echo $TMPDIR > $TMPDIR/name" }\n}\n`;
     const apply = await rig.planned({ files });
     await apply.start();
@@ -262,7 +262,7 @@ describe('what the engine sees is built [T5.4]', () => {
     await expect(readFile(join(name, 'name'))).rejects.toThrow('ENOENT');
   });
 
-  it('a secret leaves the host in no line of its output, and lies in private files alone [T5.5]', async () => {
+  it('keeps secrets out of all output that leaves the host, and stores them only in private files [T5.5]', async () => {
     const secret = 'canary-<&>-"quoted"-ümlaut';
     const files = `variable "s" { sensitive = true }\nresource "terraform_data" "x" {\n  provisioner "local-exec" {\n    command = "printenv SECRET; printenv SECRET | base64; printf '%s' '\${nonsensitive(var.s)}'"\n  }\n}\noutput "said" { value = "it is \${nonsensitive(var.s)}" }\n`;
     const apply = await rig.planned({

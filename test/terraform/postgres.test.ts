@@ -1,4 +1,4 @@
-/** The store in PostgreSQL: what every store does, its tables, and a server of the database that is away. */
+/** The PostgreSQL store: the shared store suite, schema migrations, and database outages. */
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -41,7 +41,7 @@ describeStore('a store in PostgreSQL', async () => {
 });
 
 describe('tables', () => {
-  it('are made by one of several servers that start at once, and once', async () => {
+  it('are created exactly once when several servers start concurrently', async () => {
     const url = await postgres.database();
     const backends = await Promise.all([open(url), open(url), open(url)]);
     await Promise.all(backends.map((backend) => backend.close()));
@@ -49,15 +49,15 @@ describe('tables', () => {
     expect(steps.map(({ n }) => n)).toEqual(MIGRATIONS.map((_, index) => index + 1));
   });
 
-  it('of a newer release are left alone', async () => {
+  it('from a newer release are rejected', async () => {
     const url = await postgres.database();
     await (await open(url)).close();
     await ask(url, 'INSERT INTO migrations VALUES (999, now())');
-    await expect(open(url)).rejects.toThrow(/tables of a newer release \(step 999/);
+    await expect(open(url)).rejects.toThrow(/schema is from a newer release \(migration 999/);
   });
 });
 
-it('transactions of several servers on one workspace come one after the other [T9.1]', async () => {
+it('serializes transactions from several servers on one workspace [T9.1]', async () => {
   const url = await postgres.database();
   const backends = await Promise.all([open(url), open(url)]);
   const workspace = randomUUID();
@@ -72,13 +72,13 @@ it('transactions of several servers on one workspace come one after the other [T
   await Promise.all(backends.map((backend) => backend.close()));
 });
 
-it('a database that is away is told apart from a refusal, and is back when it is back [T16.4]', async () => {
+it('reports a database outage as StoreUnavailable, and recovers when the database returns [T16.4]', async () => {
   const url = await postgres.database();
   const backend = await open(url);
   const workspace = randomUUID();
   await backend.transact(workspace, ({ put }) => put('kept', Buffer.from('yes')));
   await postgres.kill();
-  // Those that serve a connection end a moment after the one that has started them.
+  // PostgreSQL's backend processes exit shortly after the postmaster.
   await expect
     .poll(() =>
       backend.workspaceOf('x').then(

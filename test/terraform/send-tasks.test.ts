@@ -1,4 +1,7 @@
-/** Workers call tasks and tell targets: real services, a real server, keys read as accounts of a real cluster (T10, T11). */
+/**
+ * Workers call run tasks and notify targets, with real HTTP services, a real server, and keys read as service accounts
+ * of a real cluster (T10, T11).
+ */
 import { createHmac, randomUUID } from 'node:crypto';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -56,18 +59,16 @@ import { installDefinition } from './support/definitions.js';
 import { bringPlan, makeRun } from './support/runs.js';
 
 const KEY = 'canary-of-the-key';
-/** What fails on purpose is not logged. */
+/** Suppresses the logs of expected failures. */
 const QUIET = { logger: new DefaultLogger('ERROR') };
 const INPUTS = { archive: Buffer.from('archive'), variables: Buffer.from('[]') };
 
-/** A request that came. */
 interface Seen {
   path: string;
   headers: Record<string, string | string[] | undefined>;
   body: string;
 }
 
-/** What a service does with a request. */
 type Respond = (seen: Seen) => Promise<{ status: number; text?: string; location?: string }>;
 
 let folder: string;
@@ -162,7 +163,7 @@ const send = (stage: PinnedRunTask['stages'][number] = 'pre_plan', own = deps): 
   });
 const results = async (stage: PinnedRunTask['stages'][number] = 'pre_plan'): Promise<TaskResult> =>
   (await createTaskActivities(deps).tfTaskResults({ run, stage }))[0]!;
-/** An attempt that is to be tried again: what it says, and when. */
+/** Expects the attempt to fail, and returns the failure with its message and retry delay. */
 const failure = (work: Promise<unknown>): Promise<ApplicationFailure> =>
   work.then(
     () => expect.unreachable('it succeeded'),
@@ -170,7 +171,7 @@ const failure = (work: Promise<unknown>): Promise<ApplicationFailure> =>
   );
 const sentBody = (n = 0): Record<string, unknown> => JSON.parse(seen[n]!.body) as Record<string, unknown>;
 
-/** Says a result, as services do. */
+/** Reports a result as a run task service does. */
 async function callBack(body: Record<string, unknown>, attributes: object): Promise<number> {
   const response = await fetch(body.task_result_callback_url as string, {
     method: 'PATCH',
@@ -184,7 +185,7 @@ async function callBack(body: Record<string, unknown>, attributes: object): Prom
 }
 
 describe('a request to a task', () => {
-  it('has all keys, and is signed over the bytes that are sent, by a key that its account reads [T10.2]', async () => {
+  it('has all payload fields, and its exact bytes are signed with a key read as the task\'s service account [T10.2]', async () => {
     run = await makeTaskRun({
       stages: ['post_plan'],
       hmacKeySecretRef: keyIn('hmac'),
@@ -243,7 +244,7 @@ describe('a request to a task', () => {
     });
   });
 
-  it('without a key has no signature; before the plan it has no plan [T10.2]', async () => {
+  it('has no signature without a key, and no plan URL before the plan [T10.2]', async () => {
     run = await makeTaskRun({}, { about: undefined, type: 'plan_only' });
     await send();
     expect(seen[0]!.headers).not.toHaveProperty('x-tfc-task-signature');
@@ -253,7 +254,7 @@ describe('a request to a task', () => {
     expect(Date.parse(said.run_created_at as string)).not.toBeNaN();
   });
 
-  it('is not sent where its key cannot be read as its account, and never unsigned [T10.2]', async () => {
+  it('is not sent, even unsigned, if its service account cannot read the key [T10.2]', async () => {
     const cases: [Partial<PinnedRunTask>, RegExp][] = [
       [{ serviceAccountName: 'powerless' }, /^Forbidden: .*keys/],
       [{ serviceAccountName: 'nobody' }, /^Forbidden: /],
@@ -269,27 +270,27 @@ describe('a request to a task', () => {
     expect(seen).toEqual([]);
   });
 
-  it('leaves five times with one id, the waits of which fit in two minutes; then nobody is there [T10.3]', async () => {
+  it('is sent five times with one ID within two minutes, after which the task is unreachable [T10.3]', async () => {
     run = await makeTaskRun({});
     respond = () => Promise.resolve({ status: 500, text: 'out of \u001b[1morder' });
     let waits = 0;
     for (let n = 1; n < 5; n += 1) {
       const { message, nextRetryDelay, nonRetryable } = await failure(send());
       expect(nonRetryable).toBe(false);
-      expect(message).toMatch(/^127\.0\.0\.1:\d+ answered 500 \("out of order"\)$/);
+      expect(message).toMatch(/^127\.0\.0\.1:\d+ returned HTTP 500 \("out of order"\)$/);
       waits += Number(/^(\d+) s$/.exec(String(nextRetryDelay))![1]);
     }
-    // Four that take all of their time, and the fifth still leaves.
+    // The fifth attempt still fits if the first four use their full timeout.
     expect(waits).toBeLessThan(120 - 4 * 15);
     const result = await send();
     expect(result.status).toBe('unreachable');
-    expect(result.message).toContain('answered 500');
+    expect(result.message).toContain('returned HTTP 500');
     expect(new Set(seen.map((_, n) => sentBody(n).task_result_id)).size).toBe(1);
     await send();
     expect(seen).toHaveLength(5);
   });
 
-  it('that is answered by a callback only, before or without its 200, is answered [T10.3]', async () => {
+  it('is completed by a callback that arrives before or without a 200 response [T10.3]', async () => {
     run = await makeTaskRun({});
     respond = async ({ body }) => {
       const said = JSON.parse(body) as Record<string, unknown>;
@@ -306,10 +307,10 @@ describe('a request to a task', () => {
     expect(await results()).toMatchObject({ status: 'failed' });
   });
 
-  it('goes where it was told, and nowhere that it is redirected to or that is not allowed [T10.2]', async () => {
+  it('does not follow redirects, and is not sent to an address that the egress policy blocks [T10.2]', async () => {
     run = await makeTaskRun({});
     respond = () => Promise.resolve({ status: 307, location: `${url}/elsewhere` });
-    expect((await failure(send())).message).toMatch(/answered 307; it is not followed elsewhere$/);
+    expect((await failure(send())).message).toMatch(/returned HTTP 307; redirects are not followed$/);
     expect(seen.map(({ path }) => path)).toEqual(['/scan?x=1']);
     run = await makeTaskRun({});
     const strict = { ...deps, outgoing: { ...deps.outgoing, egress: createEgressPolicy() } };
@@ -320,18 +321,18 @@ describe('a request to a task', () => {
     expect(seen).toHaveLength(1);
   });
 
-  it('says to nobody the token and the key that it has [T10.2] [T2.3]', async () => {
+  it('redacts its token and key from error messages [T10.2] [T2.3]', async () => {
     run = await makeTaskRun({ hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' });
     respond = ({ body }) => {
       const { access_token: token } = JSON.parse(body) as { access_token: string };
       return Promise.resolve({ status: 400, text: `${KEY} ${token}` });
     };
     const { message } = await failure(send());
-    expect(message).toMatch(/answered 400 \("\[redacted\] \[redacted\]"\)$/);
+    expect(message).toMatch(/returned HTTP 400 \("\[redacted\] \[redacted\]"\)$/);
     expect((await results()).message).toBe(message);
   });
 
-  it('that is cancelled before it left never leaves [T10.6]', async () => {
+  it('is never sent if it is cancelled first [T10.6]', async () => {
     run = await makeTaskRun({});
     const { tfCancelTasks } = createTaskActivities(deps);
     expect(await tfCancelTasks({ run, stage: 'pre_plan' })).toMatchObject([{ status: 'cancelled' }]);
@@ -341,7 +342,7 @@ describe('a request to a task', () => {
     expect((await failure(send())).nonRetryable).toBe(true);
   });
 
-  it('by a made-up run, stage or task leads nowhere else at the server [T2.6]', async () => {
+  it('cannot reach other server routes through a forged run, stage or task [T2.6]', async () => {
     run = await makeTaskRun({});
     const { workspace } = await deps.server.pin(run);
     const { tfTaskResults, tfCancelTasks, tfSendTask } = createTaskActivities(deps);
@@ -395,7 +396,7 @@ describe('workflows', () => {
       workflowsPath: join(packageRoot(), 'test', 'terraform', 'support', 'parent-workflow.ts'),
     });
     running = Promise.all([worker.run(), parents.run()]);
-    // The bridge pings what is created too: here only who is asked to does.
+    // The bridge also pings new RunTasks. Stop it, so that only the tests send pings.
     const labels = { [LABELS.admission]: 'disabled' };
     const own = { apiVersion: 'v1', kind: 'Namespace', name: bench.namespace };
     await bench.kube.patch(own, { metadata: { labels } }, { kind: 'merge' });
@@ -411,7 +412,7 @@ describe('workflows', () => {
     await removeDefinition();
   });
 
-  /** As the bridge does for a RunTask that was made. */
+  /** Creates a RunTask and pings it as the bridge does. */
   async function ping(spec: Partial<RunTaskSpec>, change: Partial<ObjectRef> = {}): Promise<PingAnswer> {
     const made = await bench.kube.create<RunTask>({
       apiVersion: 'iac.drover.dev/v1alpha1',
@@ -428,7 +429,7 @@ describe('workflows', () => {
     }) as Promise<PingAnswer>;
   }
 
-  it('of a ping: a signed request that asks for nothing; 200 alone is an answer [T10.1] [T10.2]', async () => {
+  it('a ping sends a signed test request, and only HTTP 200 counts as success [T10.1] [T10.2]', async () => {
     const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
     expect(await ping(signed)).toEqual({ kind: 'answered' });
     expect(sentBody()).toMatchObject({ stage: 'test', access_token: 'test-token', run_id: null });
@@ -440,13 +441,13 @@ describe('workflows', () => {
     expect(seen).toHaveLength(2);
   });
 
-  it('of a ping: of the object as it is in the cluster, and of no other [T10.1]', async () => {
+  it('a ping requires a matching object in the cluster [T10.1]', async () => {
     expect(await ping({}, { uid: randomUUID() })).toMatchObject({ reason: 'Gone' });
     expect(await ping({}, { name: 'another' })).toMatchObject({ reason: 'Gone' });
     expect(seen).toEqual([]);
   });
 
-  /** As a run does for one of its own. @returns a handle on what was started */
+  /** Starts a child workflow as a run does. @returns the child's handle */
   async function startAsRun(
     child: { type: string; id: (parent: string) => string },
     inputOf: (parent: string) => unknown,
@@ -491,7 +492,7 @@ describe('workflows', () => {
         }) satisfies TfTaskStageInput,
     );
 
-  it('of a stage: a task is called again after a moment, says that it lives, and its result ends the stage at once [T10.3] [T10.5] [T17.1]', async () => {
+  it('a stage retries a task, accepts its heartbeat, and ends as soon as the result arrives [T10.3] [T10.5] [T17.1]', async () => {
     run = await makeTaskRun({});
     respond = () => Promise.resolve({ status: seen.length === 1 ? 503 : 200 });
     const handle = await stageOf();
@@ -502,11 +503,11 @@ describe('workflows', () => {
     const saidAt = Date.now();
     expect(await callBack(sentBody(1), { status: 'passed', message: 'fine' })).toBe(200);
     expect(await handle.result()).toMatchObject([{ name: 'scan', status: 'passed', message: 'fine' }]);
-    // A wait that heard nothing would take a minute, and one of its requests ten seconds.
+    // If the callback were missed, the wait would take a minute, and each of its requests ten seconds.
     expect(Date.now() - saidAt).toBeLessThan(5000);
   });
 
-  it('of a stage: a cancel ends what has no result, and what is said later counts for nothing [T10.4] [T10.6]', async () => {
+  it('cancelling a stage cancels its unfinished tasks, and later callbacks are rejected [T10.4] [T10.6]', async () => {
     run = await makeTaskRun({});
     const handle = await stageOf();
     await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(1);
@@ -516,7 +517,7 @@ describe('workflows', () => {
     expect(await results()).toMatchObject({ status: 'cancelled' });
   });
 
-  it('of a notice: all targets are told, each as often as it says [T11.1] [T11.3]', async () => {
+  it('a notification is sent to every target, with each target\'s retry count [T11.1] [T11.3]', async () => {
     const target: PinnedTarget = {
       name: 'ops',
       namespace: bench.namespace,
@@ -551,7 +552,7 @@ describe('workflows', () => {
   });
 });
 
-describe('the task of the examples', () => {
+describe('the example run task', () => {
   let child: ChildProcess;
   let endpointUrl: string;
   beforeAll(async () => {
@@ -574,7 +575,7 @@ describe('the task of the examples', () => {
     }
   };
 
-  it('reads the plan and passes it or not; takes no other signature [T10.2] [T10.4]', async () => {
+  it('reads the plan, passes or fails it, and rejects invalid signatures [T10.2] [T10.4]', async () => {
     const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
     const one = { ...signed, endpointUrl, stages: ['post_plan'] as PinnedRunTask['stages'] };
     run = await makeTaskRun(one);
@@ -582,7 +583,7 @@ describe('the task of the examples', () => {
     await send('post_plan');
     expect(await ended()).toMatchObject({
       status: 'passed',
-      message: "0 of 1 resources will be destroyed; 0 may be",
+      message: '0 of 1 resources are destroyed; 0 may be',
     });
     const destroying = {
       ...PLAN_OF_ONE,
@@ -596,7 +597,7 @@ describe('the task of the examples', () => {
     await send('post_plan');
     expect(await ended()).toMatchObject({ status: 'failed', message: expect.stringMatching(/^1 of 1/) });
     run = await makeTaskRun({ endpointUrl });
-    expect((await failure(send())).message).toMatch(/answered 401$/);
+    expect((await failure(send())).message).toMatch(/returned HTTP 401$/);
     for (const [body, status] of [
       ['', 401],
       ['not json', 400],
@@ -608,7 +609,7 @@ describe('the task of the examples', () => {
   });
 });
 
-describe('a target', () => {
+describe('a notification target', () => {
   const targetOf = (more: Partial<PinnedTarget> = {}): PinnedTarget => ({
     name: 'ops',
     namespace: bench.namespace,
@@ -622,7 +623,7 @@ describe('a target', () => {
     ...more,
   });
   const makeTargetRun = async (more: Partial<PinnedTarget> = {}): Promise<void> => {
-    // Nothing holds its plan back.
+    // An advisory task does not block the plan.
     const enforcementLevel = 'advisory';
     run = await makeTaskRun({ enforcementLevel }, { notifications: [targetOf(more)] });
   };
@@ -645,7 +646,7 @@ describe('a target', () => {
     run = await makeTaskRun({}, { notifications: [rest] });
   };
 
-  it('gets JSON with ids, the event, and a signature over the bytes; nobody else signs in our name [T11.1] [T11.3]', async () => {
+  it('receives JSON with IDs, the event and a signature, which custom headers cannot override [T11.1] [T11.3]', async () => {
     await makeTargetRun({
       secretRef: keyIn('hmac'),
       serviceAccountName: 'reader',
@@ -685,7 +686,7 @@ describe('a target', () => {
     });
   });
 
-  it('is not told what it has not asked for, what has not happened, or the text of a stranger [T11.1]', async () => {
+  it('does not receive unsubscribed events, events that did not occur, or arbitrary text [T11.1]', async () => {
     await makeTargetRun({ events: ['approval_required', 'task_applying', 'task_completed'] });
     for (const forged of [
       { event: 'drift_detected' },
@@ -697,7 +698,7 @@ describe('a target', () => {
     expect(seen).toEqual([]);
   });
 
-  it('is told again as often as it says, at its interval, and then it is said what it answered [T11.3]', async () => {
+  it('is retried with its configured count and interval, after which its last response is reported [T11.3]', async () => {
     await makeTargetRun();
     respond = () => Promise.resolve({ status: 500, text: 'no' });
     for (const attempt of [1, 2]) {
@@ -707,17 +708,17 @@ describe('a target', () => {
     expect(await tell(3)).toEqual({
       status: 'failed',
       responseStatusCode: 500,
-      errorMessage: expect.stringMatching(/^127\.0\.0\.1:\d+ answered 500 \("no"\)$/) as string,
+      errorMessage: expect.stringMatching(/^127\.0\.0\.1:\d+ returned HTTP 500 \("no"\)$/) as string,
     });
     expect(seen[0]!.headers).not.toHaveProperty('x-iac-signature');
     respond = () => Promise.resolve({ status: 410 });
     expect(await tell()).toMatchObject({ status: 'failed', responseStatusCode: 410 });
     respond = () => Promise.resolve({ status: 302, location: `${url}/elsewhere` });
-    expect((await failure(tell())).message).toMatch(/answered 302; it is not followed elsewhere$/);
+    expect((await failure(tell())).message).toMatch(/returned HTTP 302; redirects are not followed$/);
     expect(seen.map(({ path }) => path)).not.toContain('/elsewhere');
   });
 
-  it('is not told where its key or address cannot be read, or its headers would frame the message [T11.2] [T11.3]', async () => {
+  it('is not notified if its key or URL cannot be read, or if it sets a reserved HTTP header [T11.2] [T11.3]', async () => {
     const cases: [Partial<PinnedTarget>, RegExp][] = [
       [{ secretRef: keyIn('hmac'), serviceAccountName: 'powerless' }, /^Forbidden: /],
       [{ secretRef: keyIn('hmac') }, /^NoServiceAccount: /],
@@ -735,11 +736,11 @@ describe('a target', () => {
     expect(seen).toEqual([]);
   });
 
-  it('that is a bot gets a card of plain text, signed anew at each attempt; its address is shown to nobody [T11.2] [T11.3]', async () => {
+  it('that is a Lark bot receives a plain-text card, signed again on each attempt, and its URL is never revealed [T11.2] [T11.3]', async () => {
     await makeBotRun();
     respond = () => Promise.resolve({ status: 200, text: '{"code":11232,"msg":"too many"}' });
     const { message } = await failure(tell());
-    expect(message).toMatch(/^127\.0\.0\.1:\d+ answered 200 .*11232.*; code 0 would mean/);
+    expect(message).toMatch(/^127\.0\.0\.1:\d+ returned HTTP 200 .*11232.*; expected code 0/);
     respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
     await new Promise((resolve) => setTimeout(resolve, 1100));
     expect(await tell(2)).toEqual({ status: 'success', responseStatusCode: 200 });
@@ -755,7 +756,7 @@ describe('a target', () => {
     expect((await failure(tell())).message).not.toContain('canary-of-the-url');
   });
 
-  it('that is a bot is believed at code 0 alone; 190xx are final; a card has 20 KB at most [T11.3]', async () => {
+  it('that is a Lark bot succeeds only on code 0, is not retried on 190xx, and receives at most 20 KB [T11.3]', async () => {
     await makeBotRun();
     const cases: [string, 'again' | 'failed' | 'success'][] = [
       ['{"code":0}', 'success'],

@@ -1,4 +1,4 @@
-/** kill -9 of the server, and of its database, while states are written: what was acknowledged is there (T16.4). */
+/** Every acknowledged state survives a kill -9 of the server or its database during writes (T16.4). */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -42,7 +42,7 @@ async function start(): Promise<Pick<OwnServer, 'as' | 'bridge' | 'worker'>> {
 const RUNNER = { hostId: 'host-1', bootId: 'b', pid: 1, startTime: '1' };
 const ENGINE = { name: 'terraform', version: '1.11.4', digest: 'e'.repeat(64) };
 
-/** A state that no other serial has, of some size. */
+/** Builds a state of about 100 KB with unique content. */
 function stateOf(serial: number): Buffer {
   const filling = randomBytes(50_000).toString('hex');
   return Buffer.from(
@@ -58,7 +58,7 @@ function stateOf(serial: number): Buffer {
   );
 }
 
-/** An apply that has begun, by a runner that is only said to be there. @returns its id */
+/** Begins an apply with a fake runner. @returns the operation ID */
 async function beginApply(
   server: Pick<OwnServer, 'as' | 'bridge' | 'worker'>,
   workspace: string,
@@ -91,7 +91,7 @@ async function beginApply(
   return id;
 }
 
-/** Writes states one after the other until the server does not answer. @returns the serial that was acknowledged last */
+/** Writes states sequentially until a request fails. @returns the last acknowledged serial */
 async function writeUntilGone(
   ask: Ask,
   id: string,
@@ -109,7 +109,7 @@ async function writeUntilGone(
   }
 }
 
-/** The serial of the newest final state, read whole. */
+/** Reads the newest final state in full and returns its serial. */
 async function newestSerial(ask: Ask, workspace: string): Promise<number> {
   const { status, bytes } = await ask('GET', `/state/v1/${workspace}`);
   if (status === 204) return 0;
@@ -117,7 +117,7 @@ async function newestSerial(ask: Ask, workspace: string): Promise<number> {
   return (JSON.parse(bytes.toString('utf8')) as { serial: number }).serial;
 }
 
-/** Kills again and again while somebody writes. */
+/** Calls `kill` during writes, `rounds` times, and checks after each that no acknowledged state was lost. */
 async function strike(rounds: number, kill: () => Promise<void>, heal: () => Promise<void>): Promise<void> {
   const workspace = randomUUID();
   let server = await start();
@@ -137,7 +137,7 @@ async function strike(rounds: number, kill: () => Promise<void>, heal: () => Pro
     const found = await pollFor('the store', () =>
       newestSerial(server.worker, workspace).catch(() => undefined),
     );
-    // What nobody was told of may be there too.
+    // One unacknowledged write may also have been stored.
     expect(found).toBeGreaterThanOrEqual(acknowledged);
     expect(found).toBeLessThanOrEqual(acknowledged + 1);
     expect(acknowledged).toBeGreaterThan(last);
@@ -159,7 +159,7 @@ describe('on files', () => {
     await strike(5, killServer, () => Promise.resolve());
   });
 
-  it('serves tasks on a listener of its own, where it has a public address, and keeps what they said [T2.2] [T10.4]', async () => {
+  it('serves run tasks on a separate public listener, and keeps their results across a crash [T2.2] [T10.4]', async () => {
     const publicUrl = 'https://tasks.example.org';
     Object.assign(settings, { DROVER_PUBLIC_URL: publicUrl, DROVER_PUBLIC_PORT: '0' });
     const { bridge, worker } = await start();
@@ -190,23 +190,23 @@ describe('on files', () => {
     expect(await say()).toBe(200);
     expect((await fetch(`${running!.publicUrl}/runs/v1/${run}/pin`)).status).toBe(404);
     await running!.kill();
-    // What was acknowledged is there, and the same again is still the same.
+    // The acknowledged result survived, and repeating the callback is still idempotent.
     const after = await start();
     expect(await good(after.worker('GET', path))).toMatchObject({ results: [{ status: 'passed' }] });
     expect(await say()).toBe(200);
   });
 
-  it('takes no public address that would show tokens, and no open listener without a certificate [T2.2]', async () => {
+  it('rejects a public URL that would expose tokens, and a non-loopback listener without a certificate [T2.2]', async () => {
     for (const [more, said] of [
       [{ DROVER_PUBLIC_URL: 'http://tasks.example.org' }, /--public-url .* must be https/],
       [{ DROVER_PUBLIC_URL: 'https://tasks.example.org/a' }, /--public-url .* without a path/],
-      [{ DROVER_PUBLIC_HOST: '0.0.0.0' }, /--public-host 0\.0\.0\.0 is not loopback/],
-      [{ DROVER_PUBLIC_TLS_CERT: '/x' }, /--public-tls-cert and --public-tls-key are given together/],
+      [{ DROVER_PUBLIC_HOST: '0.0.0.0' }, /--public-host 0\.0\.0\.0 is not a loopback address/],
+      [{ DROVER_PUBLIC_TLS_CERT: '/x' }, /--public-tls-cert and --public-tls-key must be set together/],
     ] as const)
       await expect(startServerProcess({ ...settings, ...more })).rejects.toThrow(said);
   });
 
-  it('a second server ends, and names the first [T9.1]', async () => {
+  it('a second server exits and names the process that holds the store [T9.1]', async () => {
     await start();
     const second = await startServerProcess(settings).catch((error: unknown) => error);
     expect(second).toBeInstanceOf(ServerEnded);
@@ -214,7 +214,7 @@ describe('on files', () => {
     expect((second as ServerEnded).message).toMatch(/in use by process \d+/);
   });
 
-  it('a server without a key that was used does not start, and says which [T9.1]', async () => {
+  it('a server does not start with a different key than the store was written with, and names the key [T9.1]', async () => {
     await start();
     expect(await running!.stop()).toBe(0);
     running = undefined;
@@ -222,7 +222,7 @@ describe('on files', () => {
     const ended = await startServerProcess({ ...settings, DROVER_STORE_KEYS: await makeKeys(other) }).catch(
       (error: unknown) => error,
     );
-    expect(ended).toMatchObject({ code: 1, message: expect.stringMatching(/k1\W+ is another one/) });
+    expect(ended).toMatchObject({ code: 1, message: expect.stringMatching(/k1\W+ differs from the key/) });
   });
 });
 
@@ -238,7 +238,7 @@ describe('in PostgreSQL', { tags: ['nightly'] }, () => {
     await strike(5, killServer, () => Promise.resolve());
   });
 
-  it('nor does a database that is killed under it [T16.4]', async () => {
+  it('a database that is killed repeatedly loses no acknowledged state [T16.4]', async () => {
     await strike(3, postgres.kill, postgres.start);
   });
 });
