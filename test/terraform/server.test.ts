@@ -1,4 +1,4 @@
-/** The server's internal routes: who may ask what, and what it takes (T2.3, T2.6, T7.1). */
+/** The server's internal routes: authorization and input validation (T2.3, T2.6, T7.1). */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -70,14 +70,14 @@ const beginOf = (operation: { lineage: string; serial: number }, engine = ENGINE
   serial: operation.serial,
 });
 
-/** The result of an apply, as its runner brings it. */
+/** Reports the result of an apply as its runner does. */
 const endApply = (id: string, more: Partial<OperationResult> = {}) => {
   const { plan: _, ...result } = planned({ operation: id, kind: 'apply', step: 'saving_state' });
   const end = { kind: 'engine', end: { kind: 'exited', code: 0 } };
   return good(ofOperation(id)('PUT', `/ops/v1/${id}/result`, { ...result, end, ...more }));
 };
 
-/** An apply that has begun. */
+/** Uploads a plan, permits it and begins the apply. */
 async function startedApply(of = run): Promise<{ id: string; turn: number }> {
   await bringPlan(server, of, PLAN);
   const { operation } = await prepareApply(server, of);
@@ -93,7 +93,7 @@ const free = (turn: number) => server.bridge('POST', `/state/v1/${workspace}/fre
 const LOST = { kind: 'lost', proof: { kind: 'noProcess', bootId: 'b' } };
 
 describe('tokens [T2.3] [T2.6]', () => {
-  it('without one, or with a wrong one, nothing is answered', async () => {
+  it('rejects requests with a missing or invalid token', async () => {
     const { id } = (await preparePlan(server, run)).operation;
     const response = await fetch(`${server.url}/ops/v1/${id}`);
     expect(response.status).toBe(401);
@@ -103,7 +103,7 @@ describe('tokens [T2.3] [T2.6]', () => {
     expect((await server.worker('GET', '/somewhere/else')).status).toBe(404);
   });
 
-  it('each opens what is its own, and nothing else', async () => {
+  it('each token grants access only to its own routes', async () => {
     const { id } = (await preparePlan(server, run)).operation;
     const other = await makeRun(server, randomUUID(), INPUTS);
     const foreign = (await preparePlan(server, other)).operation.id;
@@ -145,7 +145,7 @@ describe('tokens [T2.3] [T2.6]', () => {
     }
   });
 
-  it('a pool’s opens the workspaces that name it alone', async () => {
+  it('a pool token grants access only to workspaces that use the pool', async () => {
     const pin = { executionMode: 'agent', agentPool: 'north', type: 'plan_only' } as const;
     const pooled = await makeRun(server, randomUUID(), { ...INPUTS, pin });
     const asked = { executionMode: 'agent', hostId: 'h' };
@@ -160,7 +160,7 @@ describe('tokens [T2.3] [T2.6]', () => {
     );
   });
 
-  it('of an operation is for that alone, and comes from nobody but who prepares it', async () => {
+  it('the token returned by prepare is valid only for that operation', async () => {
     const { token, operation } = await preparePlan(server, run);
     expect(await reasonOf(server.withToken(token)('GET', `/ops/v1/${operation.id}`))).toBe('done');
     expect(await reasonOf(server.withToken(token)('GET', `/ops/v1/${run}-plan-2`))).toBe('Forbidden');
@@ -168,7 +168,7 @@ describe('tokens [T2.3] [T2.6]', () => {
 });
 
 describe('a run', () => {
-  it('that nobody has pinned has no operation; what was pinned first counts [T2.6] [T5.1]', async () => {
+  it('has no operations until it is pinned, and the first pin wins [T2.6] [T5.1]', async () => {
     const unknown = randomUUID();
     const asked = { executionMode: 'local', hostId: 'h' };
     expect(await reasonOf(server.worker('POST', `/ops/v1/${unknown}-plan-1/prepare`, asked))).toBe(
@@ -183,7 +183,7 @@ describe('a run', () => {
     expect(bad.body).toMatchObject({ error: { message: expect.stringMatching(/type: .*targets: /) } });
   });
 
-  it('is planned by what was pinned and fetched, the state that there was, and nothing else [T5.1]', async () => {
+  it('is planned only from its pin, its fetched inputs and the state at that time [T5.1]', async () => {
     const pin = { targets: ['a.b'], replace: ['c.d'], isDestroy: true, workdir: 'env', planTimeoutMs: 5000 };
     const other = await makeRun(server, workspace, { ...INPUTS, pin });
     const { operation, record } = await preparePlan(server, other);
@@ -201,7 +201,7 @@ describe('a run', () => {
       timeoutMs: 5000,
     });
     expect(record.state).toBe('prepared');
-    // Bringing other inputs later changes nothing.
+    // Uploading different inputs later changes nothing.
     const late = server.worker('PUT', `/runs/v1/${other}/artefact/archive`, Buffer.from('other'));
     expect(await reasonOf(late)).toBe('OtherDigest');
     const snapshot = { archive: digestOf('x'), variables: digestOf('[]') };
@@ -210,7 +210,7 @@ describe('a run', () => {
     });
   });
 
-  it('without a snapshot has no operation, and a snapshot needs what it names [T5.1]', async () => {
+  it('has no operations without a snapshot, and a snapshot requires its artifacts [T5.1]', async () => {
     const pin = { ...(await good(server.worker('GET', `/runs/v1/${run}/pin`))), run: randomUUID() };
     await good(server.bridge('PUT', `/runs/v1/${pin.run}/pin`, pin));
     const asked = { executionMode: 'local', hostId: 'h' };
@@ -221,7 +221,7 @@ describe('a run', () => {
     expect(await reasonOf(server.worker('POST', `/runs/v1/${pin.run}/snapshot`, snapshot))).toBe('NotStored');
   });
 
-  it('is applied by its own plan, once it is permitted: a permit for another plan or engine lets nothing begin [T6.3] [T6.5] [T8.2]', async () => {
+  it('applies its own plan only after a permit, and only with the engine that created the plan [T6.3] [T6.5] [T8.2]', async () => {
     await bringPlan(server, run, PLAN);
     const { planDigest } = await good(server.worker('GET', `/runs/v1/${run}/plan`));
     expect(planDigest).toMatch(/^[0-9a-f]{64}$/);
@@ -247,7 +247,7 @@ describe('a run', () => {
     expect(await begin()).toBe('OtherNonce');
   });
 
-  it('with a permit for another plan begins nothing [T6.5]', async () => {
+  it('cannot begin with a permit for another plan [T6.5]', async () => {
     await bringPlan(server, run, PLAN);
     const { operation } = await prepareApply(server, run, { permitted: 'f'.repeat(64) });
     const begin = ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation));
@@ -264,7 +264,7 @@ describe('a run', () => {
     );
   });
 
-  it('gets the providers that the last apply had [T5.1]', async () => {
+  it('uses the provider lock file of the last apply [T5.1]', async () => {
     const lock = Buffer.from('provider "x" {}');
     const artefacts = new Map([...PLAN.artefacts, ['planLockFile', lock]]);
     await bringPlan(server, run, { ...PLAN, artefacts });
@@ -279,7 +279,7 @@ describe('a run', () => {
 });
 
 describe('an operation', () => {
-  it('is made once, whoever asks; a second plan waits for the end of the first and takes its place [T7.1]', async () => {
+  it('is prepared idempotently, and a second plan replaces the first only after it ends [T7.1]', async () => {
     const first = await preparePlan(server, run);
     expect(await preparePlan(server, run)).toEqual(first);
     const second = `${run}-plan-2`;
@@ -294,11 +294,11 @@ describe('an operation', () => {
     await good(server.worker('POST', `/ops/v1/${id}/revoke`, { kind: 'lost', proof }));
     await prepare(server, second);
     expect(await reasonOf(server.worker('GET', `/runs/v1/${run}/artefact/planFile`))).toBe('NotStored');
-    // A runner that was given up writes into nobody's plan.
+    // A runner that was declared lost can no longer write plan artifacts.
     expect(await reasonOf(ask('PUT', `/ops/v1/${id}/artefact/planFile`, plan))).toBe('Ended');
   });
 
-  it('writes what a plan writes, each once, with the digest that it says and within its bounds [T1.6] [T6.2]', async () => {
+  it('writes only plan artifacts, each once, with a matching digest and within its size limit [T1.6] [T6.2]', async () => {
     const { operation } = await preparePlan(server, run);
     const { id } = operation;
     const ask = ofOperation(id);
@@ -323,11 +323,11 @@ describe('an operation', () => {
     expect(read.headers.get(DIGEST_HEADER)).toBe(digestOf('plan'));
   });
 
-  it('is told of by whole, bounded bodies alone [T1.6]', async () => {
+  it('accepts only valid request bodies within the size limits [T1.6]', async () => {
     const { id } = (await preparePlan(server, run)).operation;
     const ask = ofOperation(id);
     const said = (body: unknown) => reasonOf(ask('POST', `/ops/v1/${id}/sync`, body));
-    // Each byte six of JSON: what a runner may send at most.
+    // The largest body that a runner may send: each byte takes six bytes in JSON.
     const text = '\u0001'.repeat(MAX_SYNC_BYTES);
     expect(await said(sync({ log: { out: { offset: 0, text } } }))).toBe('done');
     expect(
@@ -341,7 +341,7 @@ describe('an operation', () => {
     expect(await reasonOf(ask('PUT', `/ops/v1/${id}/result`, foreign))).toBe('BadRequest');
   });
 
-  it('is waited for: the answer comes with the change, and at the latest when the time is over [T7.3]', async () => {
+  it('can be long-polled, and responds on a change or when the wait expires [T7.3]', async () => {
     const { id } = (await preparePlan(server, run)).operation;
     const view = async (query = ''): Promise<OperationView> =>
       (await good(server.worker('GET', `/ops/v1/${id}${query}`))) as unknown as OperationView;
@@ -357,22 +357,22 @@ describe('an operation', () => {
 });
 
 describe('the slot of a run', () => {
-  it('is not given back, by the run or a person, while its apply is under way [T3.4]', async () => {
+  it('cannot be released by the run or by a user while the apply is in progress [T3.4]', async () => {
     const { id, turn } = await startedApply();
     expect(await reasonOf(release(run, turn))).toBe('Begun');
     expect(await reasonOf(release(run, turn, { to: { kind: 'free' } }))).toBe('Begun');
     expect(await reasonOf(free(turn))).toBe('Begun');
     await endApply(id);
     expect(await heldAfter(release(run, turn))).toBe('nobody');
-    // Said again.
+    // Releasing is idempotent.
     expect(await heldAfter(release(run, turn))).toBe('nobody');
   });
 
   it.each([
     ['was killed', { end: { kind: 'engine', end: { kind: 'signalled', signal: 'SIGKILL', byUs: false } } }],
-    ['left a torn state', { state: { kind: 'torn', problem: 'it ends early' } }],
+    ['left a truncated state', { state: { kind: 'torn', problem: 'it ends early' } }],
   ] as [string, Partial<OperationResult>][])(
-    'is kept for a recovery where its engine %s, whatever is asked for [T8.8]',
+    'is held for recovery if the engine %s, regardless of the release request [T8.8]',
     async (_, result) => {
       const { id, turn } = await startedApply();
       await endApply(id, result);
@@ -380,14 +380,14 @@ describe('the slot of a run', () => {
     },
   );
 
-  it('is kept for a recovery where the runner is lost; a person frees that [T8.8] [T3.4]', async () => {
+  it('is held for recovery if the runner is lost, until a user frees it [T8.8] [T3.4]', async () => {
     const { id, turn } = await startedApply();
     await good(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
     expect(await heldAfter(free(turn))).toBe('recovery');
     expect(await heldAfter(free(turn))).toBe('nobody');
   });
 
-  it('goes back to the recovery after a run that was to find out and did not, and not after one that did [T8.8]', async () => {
+  it('returns to recovery after a failed reconcile run, and is freed after a successful one [T8.8]', async () => {
     const { id, turn } = await startedApply();
     await good(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
     await good(release(run, turn));
@@ -402,7 +402,7 @@ describe('the slot of a run', () => {
 });
 
 describe('a plan', () => {
-  it('is made anew after one that was lost alone, and twice at most [T7.4]', async () => {
+  it('is retried only after it is lost, and at most twice [T7.4]', async () => {
     const ask = (n: number) =>
       reasonOf(
         server.worker('POST', `/ops/v1/${run}-plan-${n}/prepare`, {
@@ -422,7 +422,7 @@ describe('a plan', () => {
     }
   });
 
-  it('that has ended is not made anew, and a run that is over has no operation [T7.4] [T7.1]', async () => {
+  it('is not retried after it has ended, and a finished run gets no new operations [T7.4] [T7.1]', async () => {
     await bringPlan(server, run, PLAN);
     const asked = { executionMode: 'local', hostId: 'host-1' };
     expect(await reasonOf(server.worker('POST', `/ops/v1/${run}-plan-2/prepare`, asked))).toBe('Ended');
@@ -446,7 +446,7 @@ describe('outputs of another workspace', () => {
     await versions.addByPerson(of, { lock: 'lock', user: 'u' }, await keepState(contents, of, source()));
   }
 
-  it('are seen where the pin says so, byte by byte, and nothing else of its state [T9.4]', async () => {
+  it('are returned byte for byte if the pin allows it, without the rest of the state [T9.4]', async () => {
     const [source, bare, none] = [randomUUID(), randomUUID(), randomUUID()];
     await storeState(source, state(`"outputs": ${outputs},`));
     await storeState(bare, state(''));

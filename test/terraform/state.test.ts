@@ -1,4 +1,4 @@
-/** States for people: the engine's own backend `http` against the server, with tokens of a real cluster (T9.2). */
+/** State access for users: the engine's `http` backend against the server, with tokens from a real cluster (T9.2). */
 import { execFile } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -21,7 +21,7 @@ let folder: string;
 let kube: KubeClient;
 let server: OwnServer;
 let namespace: string;
-/** People with tokens: who may all, and who may not unlock; who may nothing. */
+/** Tokens of three users: `operator` has all permissions, `planner` cannot unlock, and `stranger` has none. */
 let operator: string;
 let planner: string;
 let stranger: string;
@@ -51,7 +51,7 @@ beforeEach(async () => {
   await good(server.bridge('PUT', `/state/v1/${workspace}/workspace`, { namespace, name: 'network' }));
 });
 
-/** A service account with rights on the workspace `network`, and a token of it. */
+/** Creates a service account with permissions on the workspace `network`, and returns a token for it. */
 async function tokenOf(name: string, rules: object[], audience = 'drover-server'): Promise<string> {
   const metadata = { name, namespace };
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata });
@@ -84,7 +84,7 @@ async function freshToken(account: string, audience?: string): Promise<string> {
   return status.token;
 }
 
-/** The engine in a folder of its own, with a workspace as its backend. */
+/** Initializes the engine in a new directory, with the workspace as its backend. */
 async function engineHere(text: string, token = operator) {
   const { path } = await terraformHere();
   const work = await mkdtemp(join(folder, 'work-'));
@@ -148,8 +148,8 @@ async function post(
   return { status: response.status, body: (await response.json()) as Record<string, unknown> };
 }
 
-describe('the engine of a person [T9.2]', () => {
-  it('plans, applies, edits and destroys against the server, each state a version', async () => {
+describe('a user\'s own engine [T9.2]', () => {
+  it('plans, applies, edits and destroys against the server, which stores each state as a version', async () => {
     const { run } = await engineHere(DATA('big', '9007199254740993') + DATA('b', '1'));
     expect(await run('apply', '-auto-approve', '-no-color')).toMatchObject({
       code: 0,
@@ -172,12 +172,12 @@ describe('the engine of a person [T9.2]', () => {
     expect((await server.store.slots.slot(workspace)).held).toBeUndefined();
   });
 
-  it('waits for a lock in vain and is told who has it; force-unlock gives it free, but a run’s never', async () => {
+  it('fails on a held lock and reports the holder, and force-unlock releases a user\'s lock but never a run\'s', async () => {
     const { run } = await engineHere(DATA('a', '1'));
     await good(person()('LOCK', '', { ID: 'mine', Who: 'me', Operation: 'thinking' }));
     const waited = await run('plan', '-no-color');
     expect(waited.code).toBe(1);
-    // The engine passes on no more than the id; who asks the server is told the rest.
+    // The engine prints only the lock ID. The server's response has the other details.
     expect(waited.out).toContain('ID=mine');
     expect((await person()('LOCK', '', { ID: 'other' })).body).toMatchObject({
       ID: 'mine',
@@ -199,11 +199,11 @@ describe('the engine of a person [T9.2]', () => {
     expect((await server.store.slots.slot(workspace)).held).toMatchObject({ kind: 'run', holder });
   });
 
-  it('keeps its state in a file while the server is in trouble, and pushes it later', async () => {
+  it('saves its state to a file when the server rejects it, and pushes it later', async () => {
     const { run, work } = await engineHere(DATA('a', '1'));
     await run('apply', '-auto-approve');
     await writeFile(join(work, 'main.tf'), DATA('a', '2'));
-    // Somebody takes its lock away while it works.
+    // The lock is removed during the apply.
     await writeFile(
       join(work, 'slow.tf'),
       'resource "terraform_data" "slow" {\n  provisioner "local-exec" {\n    command = "touch started; sleep 3"\n  }\n}\n',
@@ -225,8 +225,8 @@ const there = (path: string): Promise<boolean> =>
   );
 const tick = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 20));
 
-describe('who may do what [T2.1] [T9.2]', () => {
-  it('a token for another audience, or of somebody without the right, opens nothing', async () => {
+describe('authorization [T2.1] [T9.2]', () => {
+  it('rejects a token for another audience, or from a user without permission', async () => {
     const asked = async (token: string): Promise<number> => (await person(token)('GET', '')).status;
     expect(await asked(await freshToken('operator'))).toBe(401);
     expect(await asked(await freshToken('operator', 'somebody-else'))).toBe(401);
@@ -235,7 +235,7 @@ describe('who may do what [T2.1] [T9.2]', () => {
     expect(await asked(planner)).toBe(204);
   });
 
-  it('a right on one workspace is none on another, whatever uid is asked for', async () => {
+  it('a permission on one workspace grants nothing on another, whichever UID is requested', async () => {
     const foreign = randomUUID();
     await good(server.bridge('PUT', `/state/v1/${foreign}/workspace`, { namespace, name: 'database' }));
     const ask = server.withToken(operator);
@@ -246,13 +246,13 @@ describe('who may do what [T2.1] [T9.2]', () => {
     );
   });
 
-  it('nobody deletes a state, and no server token stores one here', async () => {
+  it('a state cannot be deleted, and server tokens cannot store one through this route', async () => {
     expect((await person()('DELETE', '')).status).toBe(405);
     for (const ask of [server.bridge, server.worker])
       expect((await ask('POST', `/state/v1/${workspace}?ID=x`, {})).status).toBe(403);
   });
 
-  it('only who may unlock forces a lock, and takes over a recovery to mend its state', async () => {
+  it('forcing a lock, or locking during a recovery to repair the state, requires the unlock verb', async () => {
     await good(person()('LOCK', '', { ID: 'mine' }));
     expect((await person(planner)('UNLOCK', '')).status).toBe(403);
     expect((await person(planner)('UNLOCK', '', { ID: 'other' })).status).toBe(409);
@@ -276,7 +276,7 @@ describe('who may do what [T2.1] [T9.2]', () => {
     expect((await slots.slot(workspace)).held).toMatchObject({ kind: 'recovery', holder: run });
   });
 
-  it('the id of a lock, which everybody is told, is of no use to another', async () => {
+  it('another user cannot use a lock by knowing its ID', async () => {
     await good(person()('LOCK', '', { ID: 'mine' }));
     const other = person(planner);
     expect((await other('LOCK', '', { ID: 'mine' })).status).toBe(423);
@@ -286,21 +286,21 @@ describe('who may do what [T2.1] [T9.2]', () => {
     expect((await other('UNLOCK', '', { ID: 'mine' })).status).toBe(403);
   });
 
-  it('a locked workspace gives no lock, and says why [T3.2]', async () => {
-    const facts = { namespace, name: 'network', locked: { reason: 'moving house' } };
+  it('a locked workspace denies state locks and reports the reason [T3.2]', async () => {
+    const facts = { namespace, name: 'network', locked: { reason: 'maintenance window' } };
     await good(server.bridge('PUT', `/state/v1/${workspace}/workspace`, facts));
     const { status, body } = await person()('LOCK', '', { ID: 'mine' });
     expect(status).toBe(423);
-    expect(body).toMatchObject({ Info: 'moving house' });
+    expect(body).toMatchObject({ Info: 'maintenance window' });
   });
 });
 
-describe('what is stored [T9.2] [T8.5]', () => {
+describe('storing a state [T9.2] [T8.5]', () => {
   beforeEach(async () => {
     await good(person()('LOCK', '', { ID: 'mine' }));
   });
 
-  it('is whole, has its digest, and comes under the lock with a higher serial or equal bytes', async () => {
+  it('requires a complete state, a matching digest, the lock, and a higher serial or identical bytes', async () => {
     expect((await post(stateText(1), 'mine')).status).toBe(200);
     expect((await post(stateText(1), 'mine')).status).toBe(200);
     const refused = async (text: string, id = 'mine'): Promise<[number, unknown]> => {
@@ -319,8 +319,8 @@ describe('what is stored [T9.2] [T8.5]', () => {
     expect(await server.store.versions.list(workspace)).toHaveLength(1);
   });
 
-  it('a rollback is the old bytes with other digits of the serial, and nothing else [T9.3]', async () => {
-    // Spaces, an order and a number that no JSON library would leave as they are.
+  it('a rollback restores the old bytes and changes only the serial [T9.3]', async () => {
+    // Whitespace, key order and a number that a JSON round trip would not preserve.
     const old = `{"version": 4, "serial":   9 ,"lineage":"l","terraform_version":"1.11.4","outputs":{"n":{"value":9007199254740993.10,"type":"number"}}, "resources":[]}\n`;
     await post(old, 'mine');
     await post(stateText(99), 'mine');

@@ -1,10 +1,10 @@
-/** Plans that no engine has made, for tests of what follows from them. */
+/** Hand-written plans, for tests of the steps that follow planning. */
 import type { OperationResult } from '../../../api/terraform/operation-result.js';
 import type { BakedPlan } from './runs.js';
 
 export const RUNNER = { hostId: 'host-1', bootId: 'b', pid: 1, startTime: '1' };
 export const ENGINE = { name: 'terraform' as const, version: '1.11.4', digest: 'e'.repeat(64) };
-/** With a number that no reader of floats keeps. */
+/** Contains a number that a floating-point parser would round. */
 export const PLAN_JSON =
   '{"format_version":"1.2","serial":9007199254740993,"resource_changes":[{"change":{"actions":["create"]}}]}';
 

@@ -1,6 +1,9 @@
-/** Configurations of the built-in provider alone, which needs no network. What they do is noted in files of `$SCRATCH`. */
+/**
+ * Configurations that use only the built-in provider, so they need no network. They record their progress in files
+ * under `$SCRATCH`.
+ */
 
-/** A resource that notes when its creation begins and ends, and takes a while for it. */
+/** A resource that records when its creation starts and finishes, and optionally sleeps in between. */
 export const noting = (
   name: string,
   options: { seconds?: number; after?: string; then?: string } = {},
@@ -22,6 +25,6 @@ resource "terraform_data" "${name}" {
 `;
 };
 
-/** One that is done at once, and one that takes so many seconds. */
+/** Two resources: `first` is created immediately, and `slow` takes `seconds`. */
 export const firstAndSlow = (seconds: number): string =>
   noting('first') + noting('slow', { seconds, after: 'first' });

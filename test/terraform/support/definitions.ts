@@ -1,4 +1,4 @@
-/** Definitions of the kinds of Terraform runs, for tests of what reads their objects. */
+/** Terraform CRDs, for tests of code that reads their objects. */
 import { TERRAFORM_KINDS } from '../../../api/terraform/kinds.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
@@ -6,7 +6,10 @@ import type { KubeObject } from '../../../kube/object.js';
 import { crd } from '../../../api/core/crd.js';
 import { poll } from '../../support/stack.js';
 
-/** Makes the definition of a kind, unless the installation has it. @returns takes it away again */
+/**
+ * Creates the CRD of a kind unless it is already installed. @returns a function that removes the CRD if this call
+ * created it
+ */
 export async function installDefinition(
   kube: KubeClient,
   kind: (typeof TERRAFORM_KINDS)[number]['kind'],

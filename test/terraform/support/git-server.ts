@@ -1,4 +1,4 @@
-/** A repository that is served over https, as a forge does it: by git's own program behind a web server. */
+/** Serves a git repository over HTTPS, with git-http-backend behind a web server. */
 import { execFile, spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:https';
@@ -8,20 +8,20 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { issueCertificate, makeAuthority, validFor } from '../../../runtime/x509.js';
 
-/** A name that no system resolves. */
+/** A host name that does not resolve anywhere. */
 export const GIT_HOST = 'git.example.test';
 
 /** A server with one repository. */
 export interface GitServer {
   url: string;
   port: number;
-  /** File of the authority that it is trusted by. */
+  /** Path of the CA certificate that signed the server's certificate. */
   caFile: string;
-  /** Commits files, and gives the commit names. @returns its id */
+  /** Commits the files and tags the commit with `names`. @returns the commit ID */
   commit: (files: Record<string, string>, names?: string[]) => Promise<string>;
   /** Runs git in the repository. */
   git: (...args: string[]) => Promise<string>;
-  /** What it answers instead of the repository. */
+  /** Handles a request in place of the repository if it returns true. */
   instead: ((request: IncomingMessage, response: ServerResponse) => boolean) | undefined;
   asked: { url: string; authorization: string | undefined }[];
   close: () => Promise<void>;
@@ -47,7 +47,7 @@ export async function startGitServer(folder: string): Promise<GitServer> {
   await git('init', '--quiet', '--initial-branch=main');
   const backend = join(await git('--exec-path'), 'git-http-backend');
   const validity = validFor(new Date(), DAY_MS);
-  const authority = await makeAuthority('authority of git', validity);
+  const authority = await makeAuthority('git test CA', validity);
   const { cert, key } = await issueCertificate(authority, {
     commonName: 'git',
     hosts: [GIT_HOST, 'localhost'],
@@ -94,7 +94,7 @@ export async function startGitServer(folder: string): Promise<GitServer> {
   return server;
 }
 
-/** Calls git's program as a web server does. */
+/** Runs git-http-backend as a CGI program. */
 function serve(
   request: IncomingMessage,
   response: ServerResponse,

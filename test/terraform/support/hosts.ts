@@ -1,4 +1,4 @@
-/** Hosts of a test: activities as a worker has them, on a server of the test's own. */
+/** Test hosts: a worker's activities, connected to a dedicated state server. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,28 +19,28 @@ import { startOwnServer, type OwnServer } from './own-server.js';
 import { kill } from './rig.js';
 import { makeRun, type RunInputs } from './runs.js';
 
-/** A worker: all that it has is in its folder, and with the server. */
+/** A worker. All of its state is in its directory and on the server. */
 export interface TestWorker {
   host: Host;
   start: (run: string, operation: string) => Promise<StartAnswer>;
-  /** Watches until there is something new. */
+  /** Watches until the operation changes. */
   watch: (run: string, operation: string, revision?: number) => Promise<OperationNews>;
-  /** Watches until it is over. */
+  /** Watches until the operation ends. */
   untilOver: (run: string, operation: string) => Promise<OperationNews>;
   record: (run: string, operation: string) => Promise<OperationNews>;
 }
 
-/** Everything that hosts need. */
+/** A state server and the hosts that use it. */
 export interface HostBench {
   root: string;
   server: OwnServer;
   iac: IacServer;
   main: ReturnType<typeof createServerActivities>;
-  /** A worker that has just begun; of one name they are one host. */
+  /** Starts a new worker. Workers with the same name share a host. */
   worker: (name?: string, settings?: Partial<HostSettings>) => Promise<TestWorker>;
-  /** A run of a configuration, with the slot if it applies. */
+  /** Creates a run of a configuration, and grants it the slot if it applies. */
   run: (workspace: string, files: string, pin?: RunInputs['pin']) => Promise<string>;
-  /** The pid of the runner of an operation. */
+  /** Returns the PID of an operation's runner. */
   runner: (operation: string, name?: string) => Promise<number>;
   close: () => Promise<void>;
 }

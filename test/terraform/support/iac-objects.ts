@@ -1,4 +1,4 @@
-/** Objects of Terraform runs on the real API server, as somebody would write them. */
+/** Creates and modifies Terraform objects on the real API server, as a user would. */
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -8,7 +8,7 @@ import { poll } from '../../support/poll.js';
 
 type Kind = keyof typeof TERRAFORM_KIND_NAMES;
 
-/** Objects of one namespace, written by one person. */
+/** Terraform objects in one namespace, accessed as one user. */
 export interface IacObjects {
   create: <T = KubeObject>(kind: Kind, name: string, spec: object, metadata?: object) => Promise<T>;
   get: <T = KubeObject>(kind: Kind, name: string) => Promise<T | undefined>;
@@ -20,7 +20,7 @@ export interface IacObjects {
   event: (name: string, reason: string) => Promise<string | undefined>;
 }
 
-/** @param kube a client of the person */
+/** @param kube a client that authenticates as the user */
 export function iacObjects(kube: KubeClient, namespace: string): IacObjects {
   const key = (kind: Kind, name: string) => ({ apiVersion: TERRAFORM_API, kind, namespace, name });
   return {
@@ -48,7 +48,7 @@ export function iacObjects(kube: KubeClient, namespace: string): IacObjects {
   };
 }
 
-/** What the API server said against a request. @throws Error where it said nothing */
+/** Returns the API server's error message for a request. @throws Error if the request succeeded */
 export async function refusalOf(request: Promise<unknown>): Promise<string> {
   try {
     await request;
@@ -56,5 +56,5 @@ export async function refusalOf(request: Promise<unknown>): Promise<string> {
     if (error instanceof KubeError) return error.message;
     throw error;
   }
-  throw new Error('it was let in');
+  throw new Error('expected the API server to reject the request');
 }

@@ -1,4 +1,7 @@
-/** Plays the kubelet for pods of operations: runs their runner as a process, and tells the API server how it went. */
+/**
+ * A fake kubelet for operation pods: it runs each runner as a local process and reports the pod's status to the API
+ * server.
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,22 +22,22 @@ interface Pod extends KubeObject {
   status?: { phase?: string };
 }
 
-/** Pods of one namespace. */
+/** Runs the pods of one namespace. */
 export interface JobPlayer {
-  /** Runs the pod of a Job, once there is one. @returns its name */
+  /** Waits for the Job's pod and runs it. @returns the pod's name */
   play: (job: string) => Promise<string>;
-  /** Ends all processes of the pod of a Job at once, as the loss of a container does. */
+  /** Kills all processes of the Job's pod, as a container crash does. */
   crash: (job: string) => void;
-  /** Lets the pod of a Job end before anything ran in it, as an image that cannot be had does. */
+  /** Fails the Job's pod before anything runs in it, as an unavailable image does. */
   fail: (job: string) => Promise<void>;
-  /** A token as the pod gets it. */
+  /** Issues a token bound to the pod. */
   token: (pod: KubeObject, account: string) => Promise<string>;
   close: () => Promise<void>;
 }
 
 export async function startJobPlayer(kube: KubeClient, namespace: string): Promise<JobPlayer> {
   const root = await mkdtemp(join(tmpdir(), 'drover-pods-'));
-  // The scheduler would give the pods to nodes whose pods another program plays.
+  // Otherwise the scheduler would assign the pods to nodes that another fake kubelet serves.
   const cordon = async (unschedulable: boolean): Promise<void> => {
     for (const { metadata } of (await kube.list({ apiVersion: 'v1', kind: 'Node' })).items)
       await kube.patch(
@@ -44,7 +47,7 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
       );
   };
   await cordon(true);
-  // Of the test alone: no other program looks after what is bound to it.
+  // A dedicated node, so that no other process manages the pods bound to it.
   const node = `player-${namespace}`;
   await kube.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: node } });
   const running = new Map<string, ChildProcess>();
@@ -97,7 +100,7 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
     running.set(job, child);
     await tell(pod, { phase: 'Running', startTime: new Date().toISOString() });
     child.once('exit', (code) => {
-      // Nothing outlives the first process of a container.
+      // No process outlives a container's first process.
       void endSession(child.pid!, 0)
         .then(() => tell(pod, { phase: code === 0 ? 'Succeeded' : 'Failed' }))
         .catch(() => undefined);
@@ -134,7 +137,7 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
         kill(pid, 'SIGKILL');
         await endSession(pid, 0);
       }
-      // No kubelet says that they are gone: their namespace would wait for that for ever.
+      // No kubelet confirms the pods' deletion, so the namespace would otherwise never finish terminating.
       for (const { metadata } of (await kube.list({ apiVersion: 'v1', kind: 'Pod' }, { namespace })).items) {
         const key = { apiVersion: 'v1', kind: 'Pod', namespace, name: metadata.name };
         await kube.delete(key, { gracePeriodSeconds: 0 });

@@ -1,29 +1,34 @@
-/** Stands between runners and the server: notes what they ask, and cuts, hangs or refuses single requests. */
+/** A proxy between runners and the server. It records requests, and can drop, hang or fail individual ones. */
 import { createServer, request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { SyncRequest } from '../../../api/terraform/operation.js';
 
-/** Answers instead of the server, or `undefined` to let it answer; a request that is not answered hangs. */
+/**
+ * Returns the fault to inject (hang, cut the connection, or respond with an HTTP status), or `undefined` to pass the
+ * request through.
+ */
 export type Meddler = (request: {
   what: string;
   operation: string;
 }) => Promise<'hang' | 'cut' | number | undefined>;
 
-/** What was seen of one operation. */
+/** The recorded requests of one operation. */
 export interface Seen {
   syncs: (SyncRequest & { at: number })[];
-  /** Contents of its state that the server has taken, in the order in which they came. */
+  /** The state snapshots that the server accepted, in order of arrival. */
   states: { at: number; bytes: Buffer; serial: number }[];
 }
 
-/** A proxy that listens. */
 export interface MeddlingProxy {
   url: string;
   seen: (operation: string) => Seen;
-  /** Asked before a request is heard, and after it was, before it is answered. */
+  /**
+   * `beforeRequest` is called before a request is forwarded. `afterRequest` is called after the server handles it,
+   * before the response is sent.
+   */
   meddle: Meddler;
   meddleAfter: Meddler;
-  /** Requests as they came, such as `POST begin`. */
+  /** Requests in order of arrival, such as `POST begin`. */
   asked: string[];
   close: () => Promise<void>;
 }
@@ -72,7 +77,7 @@ async function serve(
   if (typeof meddled === 'number') {
     response
       .writeHead(meddled)
-      .end(JSON.stringify({ error: { reason: 'Unavailable', message: 'as the test wants' } }));
+      .end(JSON.stringify({ error: { reason: 'Unavailable', message: 'injected by the test' } }));
     return;
   }
   const heard = await forward(target, request, body).catch(() => undefined);

@@ -1,4 +1,4 @@
-/** A server of PostgreSQL of a test's own, on a free port of loopback, in a folder that goes with it. */
+/** A dedicated PostgreSQL server for a test, on a free loopback port, with a temporary data directory. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { access, chown, mkdtemp, readdir, rm } from 'node:fs/promises';
@@ -8,17 +8,16 @@ import { promisify } from 'node:util';
 import pg from 'pg';
 import { freePort } from '../../../runtime/free-port.js';
 
-/** A server that runs. */
 export interface OwnPostgres {
-  /** Makes an empty database. @returns its address */
+  /** Creates an empty database. @returns its URL */
   database: () => Promise<string>;
-  /** Ends it as a crash does. */
+  /** Kills the server to simulate a crash. */
   kill: () => Promise<void>;
   start: () => Promise<void>;
   close: () => Promise<void>;
 }
 
-/** Where installers put it, if it is not on the PATH. */
+/** Common installation directories, searched after the PATH. */
 const INSTALLED = [
   '/usr/lib/postgresql',
   '/usr/pgsql-15',
@@ -27,7 +26,7 @@ const INSTALLED = [
   '/usr/local/opt',
 ];
 const START_MS = 30_000;
-/** It refuses to run as root: then it runs as nobody. */
+/** PostgreSQL refuses to run as root, so root runs it as the `nobody` user. */
 const NOBODY = 65_534;
 
 const isThere = (path: string): Promise<boolean> =>
@@ -36,7 +35,7 @@ const isThere = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** The folder of PostgreSQL's programs, or undefined if it is not installed. */
+/** Returns the directory of the PostgreSQL binaries, or undefined if it is not installed. */
 export async function findPostgresPrograms(): Promise<string | undefined> {
   const folders = (process.env.PATH ?? '').split(delimiter);
   for (const root of INSTALLED) {
@@ -55,7 +54,6 @@ export async function findPostgresPrograms(): Promise<string | undefined> {
   return undefined;
 }
 
-/** Starts a server. */
 export async function startPostgres(): Promise<OwnPostgres> {
   const bin = await findPostgresPrograms();
   if (bin === undefined)
@@ -64,7 +62,7 @@ export async function startPostgres(): Promise<OwnPostgres> {
     );
   const isRoot = process.getuid?.() === 0;
   const who = isRoot ? { uid: NOBODY, gid: NOBODY } : {};
-  // Not in the folder of the run, which nobody else may enter.
+  // Not in the test run's directory, which other users cannot access.
   const root = await mkdtemp(join('/tmp', 'drover-postgres-'));
   if (isRoot) await chown(root, NOBODY, NOBODY);
   const data = join(root, 'data');
@@ -115,7 +113,7 @@ export async function startPostgres(): Promise<OwnPostgres> {
     async close() {
       if (child !== undefined) {
         const ended = new Promise<void>((resolve) => child!.once('exit', () => resolve()));
-        // At once, whoever is connected.
+        // Immediate shutdown, even if clients are connected.
         child.kill('SIGQUIT');
         await ended;
       }

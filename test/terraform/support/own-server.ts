@@ -1,4 +1,6 @@
-/** A `drover-server` of a test's own, on files, in this process; and what bridge and worker say to it. */
+/**
+ * An in-process, file-backed `drover-server` for a test, with clients that authenticate as the bridge and the worker.
+ */
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
@@ -20,16 +22,15 @@ import type { Backend } from '../../../components/terraform/store/backend.js';
 import { openFileBackend } from '../../../components/terraform/store/files/file-backend.js';
 import { openStateStore, type StateStore } from '../../../components/terraform/store/state-store.js';
 
-/** An answer. */
 export interface Asked {
   status: number;
   headers: Headers;
   bytes: Buffer;
-  /** Of JSON. */
+  /** The parsed body, or an empty object if the response is not JSON. */
   body: Record<string, unknown>;
 }
 
-/** Somebody with a token. */
+/** Sends a request with a particular token. */
 export type Ask = (
   method: string,
   path: string,
@@ -37,16 +38,15 @@ export type Ask = (
   headers?: Record<string, string>,
 ) => Promise<Asked>;
 
-/** A server that listens. */
 export interface OwnServer {
   url: string;
-  /** Where tasks answer. */
+  /** URL of the listener for run task callbacks. */
   publicUrl: string;
   store: StateStore;
   ring: KeyRing;
-  /** Somebody with a token of the server. */
+  /** Returns a client with a token that the server's keyring signs for `bearer`. */
   as: (bearer: TokenBearer) => Ask;
-  /** Somebody with any token. */
+  /** Returns a client that sends the given token. */
   withToken: (token: string) => Ask;
   bridge: Ask;
   worker: Ask;
@@ -56,7 +56,7 @@ export interface OwnServer {
 export const digestOf = (bytes: Uint8Array | string): string =>
   createHash('sha256').update(bytes).digest('hex');
 
-/** A folder with a ring of one key. */
+/** Creates a keyring directory with one key. */
 export async function makeKeys(folder: string): Promise<string> {
   const keys = join(folder, 'keys');
   await mkdir(keys, { recursive: true });
@@ -69,20 +69,20 @@ export async function makeKeys(folder: string): Promise<string> {
 export const ringIn = (keys: string): Promise<KeyRing> =>
   openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
 
-/** Starts a server on a free port of loopback. */
+/** Starts a server on a free loopback port. */
 export async function startOwnServer(options: {
   folder: string;
   reviewPerson?: ReviewPerson;
   reviewPod?: ReviewPod;
   openBackend?: () => Promise<Backend>;
   now?: () => Date;
-  /** false: as without `--public-url`. */
+  /** If false, the server behaves as if `--public-url` were not set. */
   isPublic?: boolean;
 }): Promise<OwnServer> {
   const {
     folder,
     reviewPod = () => Promise.resolve(undefined),
-    reviewPerson = () => Promise.resolve({ kind: 'refused', status: 401, message: 'no people here' }),
+    reviewPerson = () => Promise.resolve({ kind: 'refused', status: 401, message: 'user authentication is disabled in this test' }),
     openBackend = () => openFileBackend({ folder: join(folder, 'store') }),
     now = () => new Date(),
     isPublic = true,
@@ -126,7 +126,7 @@ const end = (server: Server): Promise<void> =>
     server.closeAllConnections();
   });
 
-/** Asks a server; bytes are sent with their digest. */
+/** Creates a client for the server at `url`. Binary bodies are sent with their digest. */
 export function askWith(url: string, token: () => Promise<string>): Ask {
   return async (method, path, body, headers = {}) => {
     const isBytes = body instanceof Uint8Array;
@@ -150,9 +150,9 @@ export function askWith(url: string, token: () => Promise<string>): Ask {
   };
 }
 
-/** The body of an answer that must be a good one. @throws Error that says what was answered instead */
+/** Returns the body of a successful response. @throws Error with the status and body otherwise */
 export async function good(asked: Promise<Asked>): Promise<Record<string, unknown>> {
   const { status, body } = await asked;
-  if (status >= 300) throw new Error(`the server answered ${status}: ${JSON.stringify(body)}`);
+  if (status >= 300) throw new Error(`the server returned HTTP ${status}: ${JSON.stringify(body)}`);
   return body;
 }

@@ -1,7 +1,6 @@
-/** A workflow that stands where a run stands: it starts one workflow of its own, under an id that it is given. */
+/** Stands in for a run's workflow: starts one child workflow with the given ID. */
 import { executeChild } from '@temporalio/workflow';
 
-/** What is started. */
 export interface ChildToStart {
   type: string;
   workflowId: string;
@@ -9,7 +8,7 @@ export interface ChildToStart {
   input: unknown;
 }
 
-/** @returns the result of what was started */
+/** @returns the child's result */
 export async function parentOfTasks({ type, workflowId, taskQueue, input }: ChildToStart): Promise<unknown> {
   return executeChild(type, { workflowId, taskQueue, args: [input] });
 }
