@@ -139,14 +139,14 @@ const recorded = { run: { workflowId: 'id', runId: 'r', firstRunId: 'r', namespa
 describe('an error or delay that blocks an object [S5.7]', () => {
   it('is reported once it has lasted a second, and the reconcile is still retried', async () => {
     const { world, reconcile } = setup();
-    world.refusal = new Error('no room on the disk');
-    await expect(reconcile()).rejects.toThrow('no room');
+    world.refusal = new Error('no space left on the disk');
+    await expect(reconcile()).rejects.toThrow('no space');
     expect(world.calls).toEqual(['prepareStart']);
     world.now += 1_000;
-    await expect(reconcile()).rejects.toThrow('no room');
+    await expect(reconcile()).rejects.toThrow('no space');
     expect(world.calls).toEqual([
       'prepareStart',
-      expect.stringMatching(/^held InternalError .*no room on the disk.*tried again/),
+      expect.stringMatching(/^held InternalError .*no space left on the disk.*retrying/),
     ]);
     world.refusal = undefined;
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
@@ -168,7 +168,7 @@ describe('an error or delay that blocks an object [S5.7]', () => {
     world.now += 4_000;
     const { after, calls } = await reconcile();
     expect(after).toBeUndefined();
-    expect(calls).toEqual([expect.stringMatching(/^held WaitingForTurn 1 objects wait/)]);
+    expect(calls).toEqual([expect.stringMatching(/^held WaitingForTurn 1 objects are queued/)]);
     // The controller's own status write enqueues the object again, after the number of waiters has changed.
     room.enter('third', 'ns/third');
     expect(await reconcile()).toEqual({ after: undefined, calls: [] });
