@@ -1,4 +1,6 @@
-/** Tasks at the server: called by workers, answering on the public listener, overridden by the bridge (T10). */
+/**
+ * Run tasks on the server: workers call them, they report on the public listener, and the bridge overrides them (T10).
+ */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -68,7 +70,7 @@ interface Answered {
   type: string | null;
 }
 
-/** Asks the public listener. */
+/** Sends a request to the public listener. */
 async function ask(url: string, how: RequestInit & { token?: string } = {}): Promise<Answered> {
   const { token, ...init } = how;
   const response = await fetch(url, {
@@ -85,7 +87,7 @@ async function ask(url: string, how: RequestInit & { token?: string } = {}): Pro
 const jsonApi = (attributes: object, more: object = {}): string =>
   JSON.stringify({ data: { type: 'task-results', attributes, ...more } });
 
-/** Says a result, as services do. */
+/** Reports a result as a run task service does. */
 const say = (
   { callbackUrl, token }: Pick<TaskRequestFacts, 'callbackUrl' | 'token'>,
   body: string,
@@ -100,11 +102,11 @@ describe('a callback', () => {
     request = await call('post_plan', 'scan');
   });
 
-  it('is 200 and empty once it is stored, and may come before the request was acknowledged [T10.3] [T10.4]', async () => {
+  it('gets an empty 200 once it is stored, and may arrive before the request is acknowledged [T10.3] [T10.4]', async () => {
     expect(request.id).toMatch(/^taskrs-[0-9a-f]{32}$/);
     const passed = jsonApi({ status: 'passed', message: 'fine', url: 'https://scan.example/1' });
     expect(await say(request, passed)).toEqual({ status: 200, text: '', type: null });
-    // The answer to our request comes after it, and says nothing any more.
+    // The response to Drover's request arrives after the callback and changes nothing.
     await good(server.worker('POST', `${pathOf('post_plan', 'scan')}/sent`, { kind: 'acknowledged' }));
     expect(await resultsOf('post_plan')).toMatchObject([
       { name: 'scan', status: 'passed', message: 'fine', url: 'https://scan.example/1' },
@@ -114,7 +116,7 @@ describe('a callback', () => {
     );
   });
 
-  it('that comes again is 200, another result 409, and one after the end 410 [T10.4]', async () => {
+  it('gets 200 when repeated, 409 with a different result, and 410 after the task has ended [T10.4]', async () => {
     expect((await say(request, jsonApi({ status: 'running' }))).status).toBe(200);
     expect((await say(request, jsonApi({ status: 'running' }))).status).toBe(200);
     const failed = jsonApi({ status: 'failed', message: 'no' });
@@ -133,14 +135,14 @@ describe('a callback', () => {
     expect(await resultsOf('pre_plan')).toMatchObject([{ status: 'cancelled' }]);
   });
 
-  it('is heard by who waits for it: the answer comes with it, and at the latest when the time is over [T10.4] [T17.1]', async () => {
+  it('wakes a long poll, which otherwise returns when its wait expires [T10.4] [T17.1]', async () => {
     const ask = (wait: number, seen: string) =>
       good(server.worker('GET', `${pathOf('post_plan')}?seen=${seen}&wait=${wait}`));
     const seen = taskDigest(await resultsOf('post_plan'));
     const begunAt = Date.now();
     expect((await ask(1, seen)).results).toMatchObject([{ status: 'pending' }]);
     expect(Date.now() - begunAt).toBeGreaterThanOrEqual(900);
-    // What is known no more is no reason to wait.
+    // A poll with an outdated digest returns immediately.
     expect((await ask(30, 'other')).results).toMatchObject([{ status: 'pending' }]);
     const heard = ask(30, seen);
     expect((await say(request, jsonApi({ status: 'failed' }))).status).toBe(200);
@@ -149,7 +151,7 @@ describe('a callback', () => {
     expect(await reasonOf(server.worker('GET', `${pathOf('post_plan')}?wait=61`))).toBe('BadRequest');
   });
 
-  it('is heard in both forms, at both addresses [T2.2] [T10.4]', async () => {
+  it('is accepted in both formats and at both URLs [T2.2] [T10.4]', async () => {
     const { callbackUrl, token } = request;
     const older = callbackUrl.replace('/api/v2/task-results/', '/api/v1/run-task-results/');
     const plain = JSON.stringify({ status: 'running', message: 'half', url: '' });
@@ -163,12 +165,12 @@ describe('a callback', () => {
     expect(JSON.parse(bytes.toString())).toEqual([
       { 'outcome-id': 'P-1', description: 'a b', body: '# x', url: null, tags: {} },
     ]);
-    // The same outcomes in the other form are the same result.
+    // The same outcomes in the other format count as the same result.
     const again = { status: 'failed', outcomes: [{ outcome_id: 'P-1', ...attributes }] };
     expect((await say(request, JSON.stringify(again), 'application/json')).status).toBe(200);
   });
 
-  it('with a token that is none, or another one’s, is 401; of no known result 404 [T2.3] [T10.4]', async () => {
+  it('gets 401 with an invalid token or another task\'s token, and 404 for an unknown result [T2.3] [T10.4]', async () => {
     const body = jsonApi({ status: 'passed' });
     const other = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
     const mine = run;
@@ -193,7 +195,7 @@ describe('a callback', () => {
     expect(await resultsOf('post_plan')).toMatchObject([{ status: 'pending' }]);
   });
 
-  it('of a wrong status, form or media type is 422 or 415, too large 413, and changes nothing [T10.4] [T1.6]', async () => {
+  it('changes nothing and gets 422, 415 or 413 if its body is invalid, has the wrong media type, or is too large [T10.4] [T1.6]', async () => {
     const wrong = [
       jsonApi({ status: 'errored' }),
       jsonApi({ status: 'Passed' }),
@@ -228,14 +230,14 @@ describe('a callback', () => {
     expect((await say(request, withOutcomes(1))).status).toBe(200);
   });
 
-  it('shows people no control characters and no endless text [T10.4]', async () => {
+  it('has its message stripped of control characters and truncated [T10.4]', async () => {
     const message = `\u001b[31mred\u001b[0m\u0000 ${'m'.repeat(2000)}`;
     expect((await say(request, jsonApi({ status: 'failed', message }))).status).toBe(200);
     const [result] = await resultsOf('post_plan');
     expect(result!.message).toBe(`red ${'m'.repeat(996)}…`);
   });
 
-  it('keeps a task alive; silence and the whole time end it, whoever looks [T10.5]', async () => {
+  it('keeps a task alive, and the task times out when callbacks stop [T10.5]', async () => {
     ahead = 9 * MINUTE_MS;
     expect((await say(request, jsonApi({ status: 'running' }))).status).toBe(200);
     ahead = 18 * MINUTE_MS;
@@ -243,13 +245,13 @@ describe('a callback', () => {
     ahead = 20 * MINUTE_MS;
     expect((await say(request, jsonApi({ status: 'passed' }))).status).toBe(410);
     expect(await resultsOf('post_plan')).toMatchObject([
-      { status: 'timeout', message: expect.stringMatching(/^scan gave no sign of life for 600 s/) as string },
+      { status: 'timeout', message: expect.stringMatching(/^scan sent no heartbeat for 600 s/) as string },
     ]);
   });
 });
 
-describe('what a task is asked about', () => {
-  it('is shown to the bearer of its token: the bare plan, changes, configuration; until ten minutes past the result [T2.2] [T10.5]', async () => {
+describe('a task under review by its service', () => {
+  it('can read the raw plan, changes and configuration with its token until ten minutes after its result [T2.2] [T10.5]', async () => {
     run = await makeTaskRun([
       taskOf('scan', { enforcementLevel: 'advisory', stages: ['pre_plan', 'post_plan'] }),
     ]);
@@ -281,7 +283,7 @@ describe('what a task is asked about', () => {
     expect((await read(request.configurationUrl)).status).toBe(410);
   });
 
-  it('comes before the engine: no plan begins while a mandatory one has not passed, whoever starts it [T4.1] [T10.6] [SEC15]', async () => {
+  it('that is mandatory before the plan blocks every attempt to start the plan until it passes [T4.1] [T10.6] [SEC15]', async () => {
     run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
     await expect(preparePlan(server, run)).rejects.toThrow('TasksNotPassed');
     await say(await call('pre_plan', 'scan'), jsonApi({ status: 'passed' }));
@@ -292,7 +294,7 @@ describe('what a task is asked about', () => {
     expect(await reasonOf(own('POST', `/ops/v1/${id}/begin`, begin))).toBe('done');
   });
 
-  it('is all that its listener serves, and its token opens nothing else [T2.2] [T2.3]', async () => {
+  it('can reach only task routes on the public listener, and its token grants nothing else [T2.2] [T2.3]', async () => {
     run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'], enforcementLevel: 'advisory' })]);
     const { token, id, callbackUrl } = await call('pre_plan', 'scan');
     const worker = server.as({ purpose: 'worker', id: '' });
@@ -312,8 +314,8 @@ describe('what a task is asked about', () => {
   });
 });
 
-describe('the protocol of workers and bridge', () => {
-  it('has what each may do, and nothing more [T2.3]', async () => {
+describe('the task protocol of the workers and the bridge', () => {
+  it('allows each caller only its own routes [T2.3]', async () => {
     run = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'], overridable: true })]);
     const of = pathOf('pre_plan', 'scan');
     const cases: [method: string, path: string, body: unknown, allowed: string[]][] = [
@@ -337,7 +339,7 @@ describe('the protocol of workers and bridge', () => {
     expect(await good(server.bridge('GET', '/tasks/v1'))).toEqual({ publicUrl: server.publicUrl });
   });
 
-  it('calls five times at most, and then says who did not answer [T10.3]', async () => {
+  it('calls a task at most five times, and then reports it as unreachable [T10.3]', async () => {
     run = await makeTaskRun([taskOf('scan', { namespace: 'platform', stages: ['pre_plan'] })]);
     const name = 'platform/scan';
     const ids = new Set<string>();
@@ -345,16 +347,16 @@ describe('the protocol of workers and bridge', () => {
       const { id, attempt } = await call('pre_plan', name);
       expect(attempt).toBe(n);
       ids.add(id);
-      const sent = { kind: 'again', message: 'it answered 500' };
+      const sent = { kind: 'again', message: 'it returned HTTP 500' };
       await good(server.worker('POST', `${pathOf('pre_plan', name)}/sent`, sent));
     }
     expect(ids.size).toBe(1);
     const [result] = await resultsOf('pre_plan');
     expect(result).toMatchObject({ name, status: 'unreachable' });
-    expect(result!.message).toMatch(/^platform\/scan did not acknowledge 5 requests .* it answered 500$/);
+    expect(result!.message).toMatch(/^platform\/scan did not acknowledge 5 requests .* it returned HTTP 500$/);
   });
 
-  it('calls nothing that is off, of another stage, or too early [T10.1] [T10.6]', async () => {
+  it('does not call a task that is disabled, belongs to another stage, or is not yet due [T10.1] [T10.6]', async () => {
     run = await makeTaskRun([
       taskOf('off', { enabled: false, stages: ['pre_plan'] }),
       taskOf('scan', { stages: ['post_plan', 'pre_apply'] }),
@@ -364,14 +366,14 @@ describe('the protocol of workers and bridge', () => {
     expect(await reason('pre_plan', 'off')).toBe('NotStored');
     expect(await reason('pre_plan', 'scan')).toBe('NotStored');
     expect(await resultsOf('pre_plan')).toEqual([]);
-    // What there is no plan of, and what nobody has permitted, is not asked about.
+    // A post_plan task requires a plan, and a pre_apply task requires a permit.
     expect(await reason('post_plan', 'scan')).toBe('NotStored');
     await bringPlan(server, run, PLAN_OF_ONE);
     expect(await reason('pre_apply', 'scan')).toBe('NoPermit');
     expect(await reason('post_plan', 'scan')).toBe('done');
   });
 
-  it('without a public address calls nobody, and says so [T2.2] [T10.1]', async () => {
+  it('calls no task without a public URL, and reports why [T2.2] [T10.1]', async () => {
     const quiet = await startOwnServer({ folder: await mkdtemp(join(folder, 'quiet-')), isPublic: false });
     try {
       const tasks = [taskOf('scan', { stages: ['pre_plan'] })];
@@ -394,7 +396,7 @@ describe('a mandatory task', () => {
   const override = (stage: string, task: string) =>
     reasonOf(server.bridge('POST', `${pathOf(stage, task)}/override`, { by: 'ann', comment: 'seen' }));
 
-  it('holds back the permit until it has passed or is overridden, where it says that it may be [T10.6] [T6.5]', async () => {
+  it('blocks the permit until it passes or, if overridable, is overridden [T10.6] [T6.5]', async () => {
     run = await makeTaskRun([
       taskOf('before', { stages: ['pre_plan'] }),
       taskOf('scan', { overridable: true }),
@@ -422,7 +424,7 @@ describe('a mandatory task', () => {
     ]);
   });
 
-  it('that nobody may override is not overridden, and holds back the apply [T10.6] [T8.2]', async () => {
+  it('that is not overridable rejects overrides and blocks the apply [T10.6] [T8.2]', async () => {
     run = await makeTaskRun([taskOf('gate', { stages: ['pre_apply'] })]);
     await bringPlan(server, run, PLAN_OF_ONE);
     await expect(prepareApply(server, run)).rejects.toThrow('TasksNotPassed');

@@ -1,4 +1,4 @@
-/** Requests where no admission looks: what nobody vouches for counts only where the installation says so (T1.8). */
+/** Requests with admission disabled: an unverified request counts only if the installation allows it (T1.8). */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import { heal, kill, mend } from '../support/parts.js';
@@ -33,7 +33,7 @@ const reaches = async (name: string, phase: string): Promise<TerraformRun | unde
   );
 const answersOf = (run: TerraformRun | undefined) => run?.status?.answers ?? [];
 
-it('a record that nobody has sealed cancels no run, before its start or after [T1.8]', async () => {
+it('an unsealed request record does not cancel a run, before or after it starts [T1.8]', async () => {
   const record = {
     id: 'forged',
     verb: 'cancel',
@@ -52,7 +52,7 @@ it('a record that nobody has sealed cancels no run, before its start or after [T
   expect((await iac.get<TerraformRun>('TerraformRun', waiting))?.status?.phase).toBe('apply_pending');
 });
 
-it('where the installation lets them count, two approvals are two persons, in the same words too [T1.8] [T6.4]', async () => {
+it('if unverified approvals are enabled, two approvals count as two users even if their text is identical [T1.8] [T6.4]', async () => {
   await kill('bridge');
   await heal({ DROVER_UNVERIFIED_APPROVALS: 'true' });
   const name = await start({ approval: { quorum: 2 } });
@@ -64,7 +64,7 @@ it('where the installation lets them count, two approvals are two persons, in th
     (run) => answersOf(run).length === 1,
   );
   expect(once?.status?.phase).toBe('apply_pending');
-  // It was taken off, as admission does: the next one can say the same.
+  // The annotation was removed, as admission would do, so the next user can set the same value.
   expect(once?.metadata.annotations).not.toHaveProperty('iac.drover.dev/approve');
   await approve();
   const applied = await reaches(name, 'applied');

@@ -1,4 +1,4 @@
-/** What holds a workspace or a run up, and the way out that the manual names, on the whole stack. */
+/** States that block a workspace or a run, and the recovery procedures from the manual, on the full stack. */
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ afterAll(() => stack.close());
 const tf = (...args: string[]) => drover('tf', ...args, '-n', stack.namespace, '--yes');
 const revision = (n: number) => ({ variables: [{ key: 'revision', value: String(n) }] });
 
-/** A run in the middle of its apply, where it stays until `finish` is called. */
+/** Starts a run whose apply blocks until `finish` is called. */
 async function heldApply() {
   const gate = join(tmpdir(), unique('gate'));
   await writeFile(gate, '');
@@ -60,7 +60,7 @@ async function removeByForce(name: string): Promise<void> {
   );
 }
 
-describe('a workspace that is created again', () => {
+describe('a recreated workspace', () => {
   async function createdAgain(): Promise<{ name: string; run: string }> {
     const name = await iac.workspace(THING);
     expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
@@ -72,22 +72,22 @@ describe('a workspace that is created again', () => {
     return { name, run };
   }
 
-  it('creates nothing twice: its runs wait until the former state is adopted [T9.6]', async () => {
+  it('does not duplicate resources, because its runs wait until the former state is adopted [T9.6]', async () => {
     const { name, run } = await createdAgain();
     expect(await tf('adopt', name)).toMatchObject({ code: 0 });
     expect(await iac.ended(run)).toMatchObject({ phase: 'planned_and_finished' });
     await iac.says(name, 'Valid');
-    expect((await tf('adopt', name)).err).toContain('has a state already');
+    expect((await tf('adopt', name)).err).toContain('already has a state');
   });
 
-  it('starts without that state where a person says so [T9.6]', NIGHTLY, async () => {
+  it('starts without the former state if a user resolves it [T9.6]', NIGHTLY, async () => {
     const { name, run } = await createdAgain();
     expect(await tf('resolve', name, '--reason', 'all was removed by hand')).toMatchObject({ code: 0 });
     expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 1 });
   });
 
   it(
-    'from a backup, with the status of the former one, needs nothing but the adoption [T9.6] [T9.5]',
+    'that is restored from a backup with its former status only needs to adopt the state [T9.6] [T9.5]',
     NIGHTLY,
     async () => {
       const name = await iac.workspace(THING);
@@ -112,7 +112,7 @@ describe('a workspace that is created again', () => {
     },
   );
 
-  it('under an apply adopts its state only once that has ended [T9.6] [T16.3]', NIGHTLY, async () => {
+  it('cannot adopt the former state until an apply in progress has ended [T9.6] [T16.3]', NIGHTLY, async () => {
     const { workspace, text, run, finish, terminate } = await heldApply();
     await removeByForce(workspace);
     await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
@@ -126,7 +126,7 @@ describe('a workspace that is created again', () => {
 });
 
 it(
-  'a run without workflow and workspace ends only after its apply, and frees the slot [T16.3] [T4.3]',
+  'a run that has lost its workflow and workspace ends only after its apply, and frees the slot [T16.3] [T4.3]',
   NIGHTLY,
   async () => {
     const { workspace, text, run, finish, terminate } = await heldApply();
@@ -134,13 +134,13 @@ it(
     await terminate();
     expect(await iac.waitsFor(run, 'WorkspaceGone')).toMatchObject({ phase: 'running' });
     await finish();
-    expect((await iac.ended(run)).message).toContain('its apply has ended applied');
+    expect((await iac.ended(run)).message).toContain('its apply ended as applied');
     await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
     expect(await tf('adopt', workspace)).toMatchObject({ code: 0 });
   },
 );
 
-it('runs keep their order, and each is applied once, when worker and bridge were away [T3.2] [T16.5]', async () => {
+it('runs keep their order and are each applied once after a worker and bridge outage [T3.2] [T16.5]', async () => {
   const name = await iac.workspace(THING);
   await stop('worker');
   const runs: string[] = [];
@@ -155,7 +155,7 @@ it('runs keep their order, and each is applied once, when worker and bridge were
 });
 
 it(
-  'without a server runs wait and say so, a hundred at most, and go on when there is one [T1.1] [T1.6]',
+  'without a server, up to 100 runs wait and report why, and they continue once it is configured [T1.1] [T1.6]',
   NIGHTLY,
   async () => {
     await stop('bridge');
@@ -165,7 +165,7 @@ it(
     const first = await iac.start(name);
     const others = await Promise.all(Array.from({ length: 99 }, () => iac.start(name)));
     for (const run of [first, ...others]) await iac.waitsFor(run, 'NoServer');
-    expect(await refusalOf(iac.start(name))).toContain('wait for their turn; allowed are 100');
+    expect(await refusalOf(iac.start(name))).toContain('queued runs and the limit is 100');
     for (const run of others) await iac.delete('TerraformRun', run);
     await mend();
     expect(await iac.ended(first)).toMatchObject({ phase: 'applied' });
@@ -173,7 +173,7 @@ it(
 );
 
 it(
-  'a store that was restored from an older copy applies nothing until a person resolves it [T9.5]',
+  'a store restored from an older copy applies nothing until a user resolves the workspace [T9.5]',
   NIGHTLY,
   async () => {
     const store = dataPaths(servers.dataDir).server.storeEphemeral;
@@ -205,7 +205,7 @@ it(
   },
 );
 
-it('after an apply of unknown end other runs wait until a person resolves it [T8.8]', NIGHTLY, async () => {
+it('after an apply with an unknown outcome, other runs wait until a user resolves the workspace [T8.8]', NIGHTLY, async () => {
   const { workspace, run, finish } = await heldApply();
   process.kill(await iac.pidOf(run, 'engine.json'), 'SIGKILL');
   expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
@@ -220,7 +220,7 @@ it('after an apply of unknown end other runs wait until a person resolves it [T8
 });
 
 it(
-  'a mandatory task that has failed is overridden by somebody other than the requester [T10.6]',
+  'a failed mandatory task can be overridden only by a user other than the requester [T10.6]',
   NIGHTLY,
   async () => {
     const { kube, namespace } = stack;

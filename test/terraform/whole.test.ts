@@ -1,4 +1,7 @@
-/** The whole way of Terraform runs, as somebody with kubectl goes it: API server, Temporal, bridge, worker, server, engine. */
+/**
+ * Terraform runs end to end, as a kubectl user sees them: API server, Temporal, bridge, worker, state server and
+ * engine.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -32,7 +35,7 @@ resource "terraform_data" "thing" {
 output "revision" { value = var.revision }
 `;
 
-/** Makes a workspace of things; each is made anew when the revision changes. */
+/** Creates a workspace whose resources are replaced when the revision changes. */
 async function workspace(spec: Partial<WorkspaceSpec> = {}, text = things(2)): Promise<string> {
   const name = unique('ws');
   await iac.create('Workspace', name, {
@@ -107,7 +110,7 @@ it('a run is created, waits, is approved by an annotation, and is applied [T4.1]
   expect(after?.stateVersion).toMatchObject({ resourceCount: 2, turn: 1 });
 });
 
-it('a second approval of one person does not count, nor does an Update made by hand [T6.4] [T1.8]', async () => {
+it('a second approval by the same user does not count, and neither does a forged Update [T6.4] [T1.8]', async () => {
   const name = await start(await workspace({ approval: { quorum: 2 } }));
   await approve(name);
   await approve(name);
@@ -120,7 +123,7 @@ it('a second approval of one person does not count, nor does an Update made by h
   await iac.annotate('TerraformRun', name, { 'iac.drover.dev/cancel': 'true' });
 });
 
-it('nothing to change ends a run, and one that only plans holds nothing [T6.1] [T3.2]', async () => {
+it('a run with no changes ends after its plan, and plan-only runs do not hold the slot [T6.1] [T3.2]', async () => {
   const of = await workspace({ autoApply: true });
   const first = await start(of);
   await reaches(first, 'applied');
@@ -137,20 +140,20 @@ it('nothing to change ends a run, and one that only plans holds nothing [T6.1] [
   expect(status).toMatchObject({ state: 'plan_done', drift: { hasDrift: false, checkStatus: 'success' } });
 });
 
-it('an answer that names another plan is refused, and moves nothing [T6.5] [T15.1]', async () => {
+it('an approval of a different plan is rejected and changes nothing [T6.5] [T15.1]', async () => {
   const name = await start(await workspace());
   const { planDigest = '' } = (await reaches(name, 'apply_pending')) ?? {};
   const other = iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': 'a'.repeat(64) });
-  expect(await refusalOf(other)).toContain(`the one that waits is ${planDigest.slice(0, 12)}`);
+  expect(await refusalOf(other)).toContain(`does not match the pending plan ${planDigest.slice(0, 12)}`);
   expect((await run(name))?.phase).toBe('apply_pending');
   await iac.annotate('TerraformRun', name, { 'iac.drover.dev/cancel': 'true' });
   expect((await reaches(name, 'cancelled'))?.answers ?? []).toEqual([]);
 });
 
-it('runs of a workspace go one after another, and not while it is locked [T3.2]', async () => {
+it('the runs of a workspace execute one at a time, and not while it is locked [T3.2]', async () => {
   const of = await workspace({ locked: true, lockReason: 'the site is being moved', autoApply: true });
   const first = await start(of);
-  // Two that were created in one second have no order.
+  // Runs created within the same second have no defined order.
   await sleep(1100);
   const second = await start(of);
   const held = await poll(
@@ -163,12 +166,12 @@ it('runs of a workspace go one after another, and not while it is locked [T3.2]'
   expect(held?.phase).toBe('pending');
   await iac.change('Workspace', of, { locked: false, lockReason: null });
   const one = await reaches(first, 'applied');
-  // The second has found nothing to change: it has planned from what the first had left.
+  // The second run found no changes, so it planned from the state that the first one wrote.
   const two = await reaches(second, 'planned_and_finished');
   expect(Date.parse(two?.completionTime ?? '')).toBeGreaterThan(Date.parse(one?.completionTime ?? ''));
 });
 
-it('a run that was applied starts one of the workspace that follows it [T12.3] [T12.4]', async () => {
+it('an applied run triggers a run in the downstream workspace [T12.3] [T12.4]', async () => {
   const [network, app] = [await workspace({ autoApply: true }), await workspace({ autoApply: true })];
   await iac.create('RunTrigger', unique('trigger'), {
     source: { name: network },
@@ -182,13 +185,13 @@ it('a run that was applied starts one of the workspace that follows it [T12.3] [
   expect((await reaches(trigger?.targetRun ?? '', 'applied'))?.requester).toBe('drover:admin');
 });
 
-it('who was told of the end of a run is shown with it [T11.1] [T4.2]', async () => {
+it('a run\'s status lists the targets that were notified of its completion [T11.1] [T4.2]', async () => {
   const recorder = await startRecorder();
   onTestFinished(() => recorder.close());
   const target = unique('ops');
   await iac.create('NotificationTarget', target, {
     notificationType: 'webhook',
-    endpointUrl: `${recorder.url}/told`,
+    endpointUrl: `${recorder.url}/notified`,
   });
   const of = await workspace({
     autoApply: true,
@@ -204,10 +207,10 @@ it('who was told of the end of a run is shown with it [T11.1] [T4.2]', async () 
     { name: target, event: 'task_completed', status: 'success', responseStatusCode: 200 },
   ]);
   expect(shown).toMatchObject({ phase: 'applied', outputs: { revision: '"one"' } });
-  expect(recorder.of('/told')).toHaveLength(1);
+  expect(recorder.of('/notified')).toHaveLength(1);
 });
 
-it('a value that is secret is in no status, Event or history [T5.5] [T17.2]', async () => {
+it('a secret value appears in no status, Event or workflow history [T5.5] [T17.2]', async () => {
   const canary = unique('canary');
   const secret = unique('secret');
   await stack.create({
@@ -243,7 +246,7 @@ subjects: [{ kind: ServiceAccount, name: default, namespace: ${stack.namespace} 
   expect(await historyTexts(stack.temporal, failed?.temporal?.workflowId ?? '')).not.toContain(canary);
 });
 
-it('a workspace whose state has resources stays until they are taken down [T3.7]', async () => {
+it('a workspace whose state has resources cannot be deleted until they are destroyed [T3.7]', async () => {
   const of = await workspace({ autoApply: true });
   await reaches(await start(of), 'applied');
   expect(await refusalOf(iac.delete('Workspace', of))).toMatch(/has 2 resources/);
@@ -261,7 +264,7 @@ it('a workspace whose state has resources stays until they are taken down [T3.7]
   expect(gone).toBeUndefined();
 });
 
-it('a run that was terminated in its apply is released by a person, and what is in doubt is reconciled [T16.3] [T7.5]', async () => {
+it('a run terminated during its apply can be released by a user, and the resources in doubt are reconciled [T16.3] [T7.5]', async () => {
   const slow = `provisioner "local-exec" { command = "sleep 90" }`;
   const of = await workspace({ autoApply: true }, things(1, slow));
   const name = await start(of);
@@ -269,7 +272,7 @@ it('a run that was terminated in its apply is released by a person, and what is 
     () => run(name),
     (status) => status?.resources?.[0]?.applyStatus === 'applying',
   );
-  // A host that nobody reaches any more.
+  // Simulate an unreachable host.
   const { uid = '' } = (await iac.get('TerraformRun', name))?.metadata ?? {};
   const folder = join(servers.dataDir, 'data', 'iac', 'ops', `${uid}-apply`);
   const pids = await Promise.all(['runner.lock', 'engine.json'].map((file) => pidIn(join(folder, file))));

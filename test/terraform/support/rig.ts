@@ -1,4 +1,7 @@
-/** Operations on the real engine: a workspace's files and state, runners as processes, and what came of them. */
+/**
+ * A test environment for operations on the real engine: a workspace's files and state, runner processes, and their
+ * results.
+ */
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -34,58 +37,59 @@ import { startMeddlingProxy, type Meddler, type MeddlingProxy, type Seen } from 
 import { digestOf, good, startOwnServer, type OwnServer } from './own-server.js';
 import { HOST, bringPlan, makeRun, prepareApply, preparePlan, takePlan, type BakedPlan } from './runs.js';
 
-/** An operation, and how to look at it. */
+/** An operation, with methods to drive and inspect it. */
 export interface Piece {
   id: string;
   order: RunnerOrder;
   paths: FolderPaths;
   run: string;
   record: () => Promise<OperationRecord>;
-  /** What the server was asked of it. */
+  /** The operation's requests, as recorded by the proxy. */
   seen: () => Seen;
-  /** By the bridge. */
+  /** Sends a control request as the bridge. */
   control: (order: ControlRequest) => Promise<void>;
-  /** Makes its folder, as a worker does before it starts a runner. */
+  /** Creates the operation's directory, as a worker does before it starts a runner. */
   prepare: () => Promise<void>;
   /** Starts a runner. @returns its pid */
   start: () => Promise<number>;
-  /** The result, once the server has it. */
+  /** Waits until the server has the result. */
   result: () => Promise<OperationResult>;
-  /** Ends it, its runner being dead. */
+  /** Finishes the operation after its runner has died. */
   salvage: () => Promise<SalvageEnd>;
-  /** The process of the engine's main step, once it runs. */
+  /** Waits for the engine's main step to start, and returns its PID. */
   engine: () => Promise<number>;
-  /** The same, or undefined where it does not run yet. */
+  /** Returns the engine's PID, or undefined if it has not started. */
   enginePid: () => Promise<number | undefined>;
   log: () => Promise<string>;
 }
 
 /** A workspace with its server. */
 export interface Rig {
-  /** What runners speak to. */
+  /** The proxy through which runners reach the server. */
   proxy: MeddlingProxy;
   server: OwnServer;
   workspace: string;
-  /** For files that configurations write. */
+  /** Directory for files that configurations write. */
   scratch: string;
   plan: (options?: PieceOptions) => Promise<Piece>;
-  /** The apply of a plan that has ended well. */
+  /** Prepares the apply of a successful plan. */
   apply: (plan: Piece, options?: PieceOptions) => Promise<Piece>;
-  /** The apply of a plan of a configuration, made from the state that there is. */
+  /** Plans a configuration against the current state, and prepares its apply. */
   planned: (options: PieceOptions & { files: string }) => Promise<Piece>;
   /**
-   * Kills a runner when it makes a request, before the server has heard it, or after it has and before it answers.
+   * Kills a runner when it sends `request`: either before the server receives it, or after the server handles it and
+   * before the response is sent.
    *
-   * @returns when that has happened
+   * @returns a promise that resolves once the runner has been killed
    */
   killAt: (piece: Piece, request: string, when: 'before' | 'after') => Promise<void>;
-  /** From now on the server answers as it should. */
+  /** Stops injecting faults. */
   heal: () => void;
-  /** Lines of a file in `scratch`: what happened how often. */
+  /** Reads the lines of a file in `scratch`, which record what the configuration did and how often. */
   happened: (file: string) => Promise<string[]>;
   /** The newest final state. */
   state: () => Promise<{ bytes: Buffer; digest: string } | undefined>;
-  /** Puts a state there, as a person would. */
+  /** Stores a state as a user would. */
   setState: (bytes: Buffer) => Promise<void>;
   stateResources: () => Promise<
     {
@@ -97,7 +101,7 @@ export interface Rig {
   close: () => Promise<void>;
 }
 
-/** Plans that were made once, to be applied in several tests: by their configuration, from no state. */
+/** Plans created from an empty state, keyed by configuration, so that several tests can apply them. */
 export type PlanCache = Map<string, Promise<BakedPlan>>;
 
 export interface PieceOptions {
@@ -108,14 +112,14 @@ export interface PieceOptions {
   order?: Partial<RunnerOrder>;
   times?: Partial<RunnerTimes>;
   env?: NodeJS.ProcessEnv;
-  /** Of an apply: the digest in its permit, if not that of its plan. */
+  /** For an apply: the digest to put in the permit instead of the plan's. */
   permitted?: string;
 }
 
-/** Quicker than usual, so that no test waits. */
+/** Shorter than the defaults, to keep tests fast. */
 const TIMES: Partial<RunnerTimes> = { sync: 100, mirror: 20, endSession: 1000 };
 
-/** The terraform of this machine. @throws Error, one clear line, where there is none */
+/** Finds the Terraform binary on this machine. @throws Error if there is none */
 export async function terraformHere(): Promise<{ name: 'terraform'; version: string; path: string }> {
   const { engines } = await findEngines(process.env);
   const found = engines.find(({ name }) => name === 'terraform');
@@ -134,9 +138,7 @@ async function archiveOf(files: Record<string, string>): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/**
- * @param cache where plans from no state are kept, so that each is made once
- */
+/** @param cache stores plans created from an empty state, so that each is created only once */
 export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
   const engine = await terraformHere();
   const root = await mkdtemp(join(tmpdir(), 'drover-runner-'));
@@ -145,7 +147,7 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
   const workspace = randomUUID();
   const started: number[] = [];
   const options = new Map<string, PieceOptions>();
-  /** Only one run at a time is given the slot. */
+  /** Serializes run creation, because only one run at a time can hold the slot. */
   let inTurn: Promise<unknown> = Promise.resolve();
 
   function piece({ operation: prepared, token }: Required<PreparedOperation>, given: PieceOptions): Piece {
@@ -202,7 +204,7 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
     };
   }
 
-  /** What the engine is told of a piece: its variables, and where it may note what it does. */
+  /** Returns the operation's variables, plus `SCRATCH`, where the configuration records its progress. */
   const variablesOf = (given: PieceOptions): Variable[] =>
     [{ key: 'SCRATCH', value: root, variableType: 'environment' as const }, ...(given.variables ?? [])].map(
       (each): Variable => ({ variableType: 'terraform', valueFormat: 'string', sensitive: false, ...each }),
@@ -213,7 +215,7 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
     return { archive: await archiveOf(files), variables: Buffer.from(JSON.stringify(variablesOf(given))) };
   };
 
-  /** A run of the workspace; the slot is its own, and was that of the run before. */
+  /** Creates a run in the workspace, and transfers the slot to it from the previous run. */
   function runOf(given: PieceOptions): Promise<string> {
     const { plan, engine: wanted, workdir, timeoutMs } = given.operation ?? {};
     const made = inTurn.then(async () =>
@@ -260,7 +262,7 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
         cache.get(given.files) ?? make().then(({ plan, result }) => takePlan(server, plan.run, result));
       cache.set(given.files, baked);
       const plan = await baked;
-      // A run of its own with the same plan, as on another host.
+      // A new run reuses the plan, as if it had been created on another host.
       const run = await runOf(given);
       await bringPlan(server, run, plan);
       return piece(await prepareApply(server, run, given), given);
@@ -292,9 +294,9 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
       const source = async function* (): AsyncIterable<Uint8Array> {
         yield await Promise.resolve(bytes);
       };
-      await slots.lock(workspace, { id: 'lock', info: '{}', user: 'somebody', mayMend: false });
+      await slots.lock(workspace, { id: 'lock', info: '{}', user: 'test-user', mayMend: false });
       const state = await keepState(contents, workspace, source());
-      await versions.addByPerson(workspace, { lock: 'lock', user: 'somebody' }, state);
+      await versions.addByPerson(workspace, { lock: 'lock', user: 'test-user' }, state);
       await slots.unlock(workspace, 'lock');
     },
     async stateResources() {
@@ -320,12 +322,12 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
 
 export { exists };
 
-/** Sends a signal to a process that may be gone. */
+/** Sends a signal to a process that may have exited. */
 export function kill(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It is gone.
+    // The process has already exited.
   }
 }
 
@@ -334,12 +336,10 @@ async function enginePid({ engine }: FolderPaths): Promise<number | undefined> {
   return text === undefined ? undefined : (JSON.parse(text) as { pid: number }).pid;
 }
 
-/** Waits for the end of a process. */
 export const gone = (pid: number): Promise<boolean> =>
   pollFor(`the end of process ${pid}`, async () => (await processStart(pid)) === undefined);
 
 export const verdictOf = (result: OperationResult): ApplyVerdict | PlanVerdict =>
   result.kind === 'apply' ? judgeApply(result) : judgePlan(result);
 
-/** Names of files in a folder and below. */
 export const filesIn = (folder: string): Promise<string[]> => readdir(folder, { recursive: true });

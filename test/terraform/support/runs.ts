@@ -1,4 +1,4 @@
-/** Runs as bridge and worker bring them to the server: pinned, fetched, planned, permitted. */
+/** Sets up runs on the server as the bridge and the worker do: pinned, fetched, planned and permitted. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { WRITTEN_ARTEFACTS, operationId } from '../../../api/terraform/operation-terms.js';
 import type { PreparedOperation } from '../../../api/terraform/operation.js';
@@ -6,28 +6,27 @@ import type { OperationResult } from '../../../api/terraform/operation-result.js
 import type { RunPin, SlotView } from '../../../api/terraform/run-pin.js';
 import { digestOf, good, type OwnServer } from './own-server.js';
 
-/** What a run brings. */
 export interface RunInputs {
   archive: Buffer;
   variables: Buffer;
   pin?: Partial<RunPin>;
-  /** Uid of its object. Default: of none. */
+  /** UID of the TerraformRun. Defaults to a random UID. */
   run?: string;
 }
 
-/** A plan that was made somewhere: its result, and what it has written. */
+/** A plan created elsewhere: its result and its artifacts. */
 export interface BakedPlan {
   result: OperationResult;
   artefacts: Map<string, Buffer>;
 }
 
-/** Where operations are to run. */
+/** ID of the host that runs operations. */
 export const HOST = 'host-1';
 
 const slotOf = async ({ worker }: OwnServer, run: string): Promise<SlotView> =>
   (await good(worker('GET', `/runs/v1/${run}/slot`))) as unknown as SlotView;
 
-/** Gives the slot to a run; one that has it gives it back first. */
+/** Grants the slot to a run, after releasing it from any other run that holds it. */
 export async function takeSlot(server: OwnServer, run: string): Promise<SlotView> {
   const slot = await slotOf(server, run);
   if (slot.held?.kind === 'run' && slot.held.holder !== run) {
@@ -39,7 +38,7 @@ export async function takeSlot(server: OwnServer, run: string): Promise<SlotView
   )) as unknown as SlotView;
 }
 
-/** Pins a run, gives it the slot, and brings its snapshot. @returns its uid */
+/** Pins a run, grants it the slot, and uploads its snapshot. @returns the run's UID */
 export async function makeRun(
   server: OwnServer,
   workspace: string,
@@ -73,7 +72,7 @@ export async function makeRun(
   return run;
 }
 
-/** Asks for an operation, as a worker does before it starts a runner. */
+/** Prepares an operation, as a worker does before it starts a runner. */
 export async function prepare(server: OwnServer, id: string): Promise<Required<PreparedOperation>> {
   const asked = { executionMode: 'local', hostId: HOST };
   return (await good(
@@ -84,7 +83,7 @@ export async function prepare(server: OwnServer, id: string): Promise<Required<P
 export const preparePlan = (server: OwnServer, run: string): Promise<Required<PreparedOperation>> =>
   prepare(server, operationId(run, { kind: 'plan', n: 1 }));
 
-/** Permits the plan of a run, or the one with the digest `permitted`, and asks for its apply. */
+/** Permits the run's plan, or the digest `permitted` if given, and prepares the apply. */
 export async function prepareApply(
   server: OwnServer,
   run: string,
@@ -97,7 +96,7 @@ export async function prepareApply(
   return prepare(server, operationId(run, { kind: 'apply' }));
 }
 
-/** Brings a plan that was made elsewhere, as its runner would. */
+/** Uploads a prebuilt plan as its runner would. */
 export async function bringPlan(
   server: OwnServer,
   run: string,
@@ -117,7 +116,7 @@ export async function bringPlan(
   await good(ask('PUT', `${path}/result`, { ...result, operation: id }));
 }
 
-/** What the plan of a run has left. */
+/** Downloads the artifacts of a run's plan. */
 export async function takePlan(server: OwnServer, run: string, result: OperationResult): Promise<BakedPlan> {
   const artefacts = new Map<string, Buffer>();
   for (const name of WRITTEN_ARTEFACTS) {

@@ -1,24 +1,23 @@
-/** `drover-server` as a process of its own, as it is deployed. */
+/** Runs `drover-server` as a separate process, as in a deployment. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { packageRoot } from '../../../runtime/package-root.js';
 import { servers } from '../../support/servers.js';
 
-/** A server that is ready. */
 export interface ServerProcess {
   url: string;
-  /** Where tasks answer, with a public address. */
+  /** URL of the listener for run task callbacks, if a public URL is set. */
   publicUrl: string;
-  /** Of probes and metrics. */
+  /** Ports for probes and metrics. */
   ports: number[];
-  /** Ends it as a crash does. */
+  /** Kills the server to simulate a crash. */
   kill: () => Promise<void>;
-  /** Tells it to stop. @returns its exit code */
+  /** Sends SIGTERM. @returns the exit code */
   stop: () => Promise<number | null>;
 }
 
-/** A server that did not get so far. */
+/** Thrown when the server exits before it is ready. */
 export class ServerEnded extends Error {
   readonly code: number | null;
   constructor(code: number | null, lines: readonly string[]) {
@@ -27,7 +26,7 @@ export class ServerEnded extends Error {
   }
 }
 
-/** What it says when it is ready. */
+/** The log line that the server writes when it is ready. */
 interface Ready {
   msg: string;
   port: number;
@@ -35,7 +34,7 @@ interface Ready {
   publicPort?: number;
 }
 
-/** Starts a server with settings, by their variables. @throws ServerEnded */
+/** Starts a server with settings given as environment variables. @throws ServerExitedError */
 export async function startServerProcess(settings: Record<string, string>): Promise<ServerProcess> {
   const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'drover-server.js')], {
     env: { PATH: process.env.PATH, DROVER_KUBECONFIG: servers.kubeconfig, DROVER_PORT: '0', ...settings },

@@ -1,4 +1,4 @@
-/** Workspaces and their runs on a whole stack, as somebody with kubectl drives them. */
+/** Drives workspaces and their runs on the full stack, as a kubectl user would. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isEnd } from '../../../api/terraform/run-ends.js';
@@ -11,20 +11,20 @@ import { iacObjects, type IacObjects } from './iac-objects.js';
 
 /** Workspaces of one namespace. */
 export interface Workspaces extends IacObjects {
-  /** Creates a workspace that applies by itself, and that does not hold its namespace. @returns its name */
+  /** Creates a workspace with autoApply that does not block the deletion of its namespace. @returns its name */
   workspace: (text: string, spec?: Partial<WorkspaceSpec>, name?: string) => Promise<string>;
   /** Creates a run. @returns its name */
   start: (workspace: string, spec?: object) => Promise<string>;
   until: (run: string, what: (status: TerraformRunStatus) => boolean) => Promise<TerraformRunStatus>;
   ended: (run: string) => Promise<TerraformRunStatus>;
-  /** Waits until this is the reason of a run's condition Progressing. */
+  /** Waits until the run's Progressing condition has this reason. */
   waitsFor: (run: string, reason: string) => Promise<TerraformRunStatus>;
   untilWorkspace: (name: string, what: (workspace: Workspace) => boolean) => Promise<Workspace>;
-  /** Waits until this is the reason of a workspace's condition Ready. */
+  /** Waits until the workspace's Ready condition has this reason. */
   says: (name: string, reason: string) => Promise<Workspace>;
   /** Pid of the runner or the engine of a run's apply. */
   pidOf: (run: string, file: 'runner.lock' | 'engine.json') => Promise<number>;
-  /** Waits until the engine of a run's apply says that it stops. */
+  /** Waits until the engine of the run's apply reports that it is stopping. */
   interrupted: (run: string) => Promise<unknown>;
   /** Deletes a workspace, and waits until it is gone. */
   remove: (name: string) => Promise<void>;
@@ -32,7 +32,7 @@ export interface Workspaces extends IacObjects {
 
 export function workspacesOf({ kube, namespace }: Pick<Stack, 'kube' | 'namespace'>): Workspaces {
   const objects = iacObjects(kube, namespace);
-  /** A file in the folder of a run's apply, once it has a text. */
+  /** Waits until a file in the directory of the run's apply contains `text`, and returns its content. */
   async function written(run: string, file: string, text: string): Promise<string> {
     const uid = (await objects.get('TerraformRun', run))?.metadata.uid ?? '';
     const path = join(dataPaths(servers.dataDir).server.work, 'ops', `${uid}-apply`, file);
