@@ -1,4 +1,4 @@
-/** What several replicas with caches of different age do to one execution. */
+/** Tests how replicas with differently stale caches handle the same execution. */
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -9,7 +9,7 @@ import { createWorld, populate, workflow } from './testing/world.js';
 import type { World } from './testing/world.js';
 
 describe('a start', () => {
-  it('takes the plan, starts the run and records it [S5.2]', async () => {
+  it('locks the plan, starts the run and records it [S5.2]', async () => {
     const world = createWorld();
     populate(world);
     await createReplica(world).reconcile();
@@ -18,12 +18,12 @@ describe('a start', () => {
   });
 });
 
-describe('the deadline of a start', () => {
+describe('the start deadline', () => {
   it.each([
     ['ahead of', 300_000],
     ['behind', -300_000],
   ])(
-    'holds by the clock of the API server, five minutes %s that of the bridge [F21] [S5.9]',
+    'uses the clock of the API server when it is five minutes %s the clock of the bridge [S5.9]',
     async (_, aheadMs) => {
       const begun = async (secondsAgo: number, requestedAgo = secondsAgo) => {
         const world = createWorld({ aheadMs });
@@ -37,7 +37,7 @@ describe('the deadline of a start', () => {
       };
       const { status, plan, ago } = await begun(30);
       expect(status).toMatchObject({ phase: 'Running' });
-      // These times show which of two runs came later, whichever replica wrote them.
+      // These timestamps order the runs, whichever replica wrote them.
       for (const started of [status?.startTime, plan?.executionHistory?.[0]?.startTime]) {
         expect(Math.abs(Date.parse(started ?? '') - Date.parse(ago(0)))).toBeLessThan(5_000);
       }
@@ -48,8 +48,8 @@ describe('the deadline of a start', () => {
   );
 });
 
-describe('a start while the webhooks are not there yet', () => {
-  it('waits and says for what; then what they have not let in is refused [S5.8]', async () => {
+describe('a start before the webhooks are ready', () => {
+  it('waits and reports why, then rejects an execution that bypassed admission [S5.8]', async () => {
     const world = createWorld();
     populate(world);
     const replica = createReplica(world);
@@ -71,7 +71,7 @@ describe('a start while the webhooks are not there yet', () => {
   });
 });
 
-describe('a start that was interrupted after it took the plan', () => {
+describe('a start that was interrupted after it locked the plan', () => {
   const interrupted = async () => {
     const world = createWorld();
     populate(world);
@@ -84,7 +84,7 @@ describe('a start that was interrupted after it took the plan', () => {
     return world;
   };
 
-  it('is not begun a second time in another Temporal, where nobody can know of the first [SEC12] [S5.15]', async () => {
+  it('is not repeated in a different Temporal, which cannot know about the first attempt [SEC12] [S5.15]', async () => {
     const world = await interrupted();
     const other = createReplica(world, { clusterId: 'another' });
     await other.reconcile();
@@ -105,14 +105,14 @@ describe('a start that was interrupted after it took the plan', () => {
     expect(world.plan().status?.currentExecution?.uid).toBe('execution-uid');
   });
 
-  it('goes on in the one it was begun in', async () => {
+  it('resumes in the Temporal where it began', async () => {
     const world = await interrupted();
     await createReplica(world, { clusterId: 'this' }).reconcile();
     expect(world.execution().status).toMatchObject({ phase: 'Running' });
   });
 });
 
-describe('a refusal by a replica whose caches are late', () => {
+describe('a rejection by a replica with stale caches', () => {
   const late = (phase: string) => {
     const world = createWorld();
     populate(world);
@@ -121,7 +121,7 @@ describe('a refusal by a replica whose caches are late', () => {
     ended.metadata.annotations = { [ANNOTATIONS.stamp]: 'execution-uid' };
     ended.status = { phase, temporal: { workflowId: replica.kind.workflowId(ended), runId: 'r1' } };
     world.put(ended);
-    // Its plan is gone in the meantime, so that this replica finds a reason to refuse.
+    // The plan has since been deleted, which gives this replica a reason to reject the execution.
     world.remove('DRPlan', 'p');
     replica.deps.caches.plans.learn({
       metadata: { name: 'p', namespace: 'ns', uid: 'plan-uid', deletionTimestamp: 'now' },
@@ -130,13 +130,13 @@ describe('a refusal by a replica whose caches are late', () => {
     return { world, replica };
   };
 
-  it('leaves an execution that has ended as it is', async () => {
+  it('leaves an ended execution unchanged', async () => {
     const { world, replica } = late('Succeeded');
     await replica.reconcile();
     expect(world.execution().status?.phase).toBe('Succeeded');
   });
 
-  it('neither ends nor cancels one that runs [SEC12]', async () => {
+  it('neither ends nor cancels a running execution [SEC12]', async () => {
     const { world, replica } = late('Running');
     const workflowId = replica.kind.workflowId(world.execution());
     world.runsById.set(workflowId, {
@@ -151,7 +151,7 @@ describe('a refusal by a replica whose caches are late', () => {
     expect(world.signals).toEqual([]);
   });
 
-  it('does not take a stranger under its workflow id for its run, and frees the plan [F17]', async () => {
+  it('does not adopt a foreign workflow that has its workflow id, and unlocks the plan', async () => {
     const world = createWorld();
     populate(world);
     const replica = createReplica(world);
@@ -168,7 +168,7 @@ describe('a refusal by a replica whose caches are late', () => {
     expect(world.plan().status?.currentExecution).toBeUndefined();
   });
 
-  it('cancels the run of one that is recorded while it is being refused', async () => {
+  it('cancels a run that is recorded while its execution is being rejected', async () => {
     const world = createWorld();
     populate(world);
     const replica = createReplica(world);
@@ -186,10 +186,10 @@ describe('a refusal by a replica whose caches are late', () => {
   });
 });
 
-describe('a cancel of an execution that is not ours', () => {
+describe('canceling an execution that this installation did not start', () => {
   const cancel = { [ANNOTATIONS.cancel]: 'true' };
 
-  it('ends it as abandoned: what another controller has done is not known [S5.14]', async () => {
+  it('ends it as abandoned, because the effects of the other controller are unknown [S5.14]', async () => {
     const world = createWorld();
     populate(world, { annotations: cancel });
     world.put({ ...world.execution(), status: { phase: 'Running' } });
@@ -200,7 +200,7 @@ describe('a cancel of an execution that is not ours', () => {
     });
   });
 
-  it('ends it as a copy when it was restored', async () => {
+  it('ends it as a restored copy if it came from a backup', async () => {
     const world = createWorld();
     populate(world, { annotations: { ...cancel, [ANNOTATIONS.stamp]: 'another' } });
     await createReplica(world).reconcile();
@@ -208,14 +208,14 @@ describe('a cancel of an execution that is not ours', () => {
   });
 });
 
-describe('the end of a run, handled by a replica that has not seen the plan taken', () => {
+describe('the end of a run, handled by a replica that has not seen the plan lock', () => {
   const started = async () => {
     const world = createWorld();
     populate(world);
     const other = createReplica(world);
     const starter = createReplica(world);
     await starter.reconcile();
-    // Its watch of executions is quick, that of plans is not.
+    // This replica's execution cache is current, but its plan cache is stale.
     other.deps.caches.executions.learn(world.execution());
     const workflowId = starter.kind.workflowId(world.execution());
     const run: RunDescription = {
@@ -247,7 +247,7 @@ describe('the end of a run, handled by a replica that has not seen the plan take
     stages: [],
   };
 
-  it('frees the plan and closes its row before the execution ends', async () => {
+  it('unlocks the plan and closes the history row before the execution ends', async () => {
     const { world, other } = await started();
     await other.mirror.finish(finish);
     expect(world.execution().status?.phase).toBe('Succeeded');
@@ -258,7 +258,7 @@ describe('the end of a run, handled by a replica that has not seen the plan take
     expect(world.plan().status?.currentExecution).toBeUndefined();
   });
 
-  it('does so too for one that is being deleted before its start was recorded', async () => {
+  it('unlocks the plan for an execution that is deleted before its start was recorded', async () => {
     const { world, starter } = await started();
     const { temporal: _, phase: __, ...status } = world.execution().status ?? {};
     const execution = world.execution();
@@ -274,7 +274,7 @@ describe('the end of a run, handled by a replica that has not seen the plan take
     expect(world.plan().status?.currentExecution).toBeUndefined();
   });
 
-  it('does so too for a run that was terminated', async () => {
+  it('unlocks the plan for a terminated run', async () => {
     const { world, other, run } = await started();
     await other.kind.closed(other.cached(), run);
     expect(world.execution().status).toMatchObject({ phase: 'Failed', reason: 'RunTerminated' });
@@ -282,7 +282,7 @@ describe('the end of a run, handled by a replica that has not seen the plan take
     expect(world.plan().status?.currentExecution).toBeUndefined();
   });
 
-  it('and before a deletion is released, even when it knows no such plan', async () => {
+  it('unlocks the plan before a deleted execution is released, even if the plan is not in the cache', async () => {
     const { world } = await started();
     const blank = createReplica(world, {}, { empty: true });
     blank.deps.caches.executions.learn(world.execution());
@@ -295,7 +295,7 @@ describe('the end of a run, handled by a replica that has not seen the plan take
     expect(late.world.plan().status?.currentExecution).toBeUndefined();
   });
 
-  it('and before it ends an execution whose start has died', async () => {
+  it('unlocks the plan before ending an execution whose start crashed', async () => {
     const { world, other } = await started();
     world.runsById.clear();
     const { temporal: _, phase: __, ...status } = world.execution().status ?? {};
@@ -305,7 +305,7 @@ describe('the end of a run, handled by a replica that has not seen the plan take
     expect(world.plan().status?.currentExecution).toBeUndefined();
   });
 
-  it('is made up for by the sweep, as the execution ended, where only the lock was left', async () => {
+  it('is recorded by the sweep, with the result of the execution, if only the lock remains', async () => {
     const { world, starter } = await started();
     const ended = world.execution();
     world.put({
@@ -322,7 +322,7 @@ describe('the end of a run, handled by a replica that has not seen the plan take
     expect(world.plan().status?.currentExecution).toBeUndefined();
   });
 
-  it('leaves no row open when the execution is gone', async () => {
+  it('leaves no history row open when the execution is gone', async () => {
     const { world, run } = await started();
     world.remove('DRPlanExecution', 'e');
     world.runsById.set(run.workflowId, run);
@@ -352,7 +352,7 @@ describe('a start by one replica', () => {
     return { world, starter, other, workflowId, change, cancel };
   };
 
-  it('is waited for by another that sees a cancel between lock and start, and cancelled when it is there', async () => {
+  it('is awaited, then canceled, by a second replica that sees a cancellation between lock and start', async () => {
     const { world, starter, other, cancel } = two();
     world.once('start', 'dr/', async () => {
       cancel();
@@ -367,7 +367,7 @@ describe('a start by one replica', () => {
     expect(world.signals).toMatchObject([{ request: { via: 'Annotation' } }]);
   });
 
-  it('is waited for by another that sees a deletion between lock and start, and cancelled', async () => {
+  it('is awaited, then canceled, by a second replica that sees a deletion between lock and start', async () => {
     const { world, starter, other, change } = two();
     world.once('start', 'dr/', async () => {
       change({ deletionTimestamp: new Date().toISOString() });
@@ -379,7 +379,7 @@ describe('a start by one replica', () => {
     expect(world.signals).toMatchObject([{ request: { via: 'Delete' } }]);
   });
 
-  it('cancels its run when the execution is gone, ended or being deleted by the time it is recorded', async () => {
+  it('cancels its run if the execution is gone, ended or terminating by the time the run is recorded', async () => {
     const ends: [string, (setup: ReturnType<typeof two>) => void][] = [
       ['gone', ({ world }) => world.remove('DRPlanExecution', 'e')],
       ['ended', ({ world }) => world.put({ ...world.execution(), status: { phase: 'Cancelled' } })],
@@ -393,7 +393,7 @@ describe('a start by one replica', () => {
     }
   });
 
-  it('does not happen when a cancel is seen while the plan is taken, and the plan is free again', async () => {
+  it('is skipped, and the plan unlocked, if a cancellation arrives while the plan is being locked', async () => {
     const { world, starter, cancel } = two();
     world.once('patch', 'DRPlan ', () => {
       cancel();
@@ -407,7 +407,7 @@ describe('a start by one replica', () => {
     expect(world.plan().status?.executionHistory).toEqual([]);
   });
 
-  it('is not called Cancelled before its start when the run appears at the last moment', async () => {
+  it('is not reported as canceled before start if the run appears at the last moment', async () => {
     const { world, starter, other, workflowId, cancel } = two();
     let memo: RunMemo | undefined;
     starter.deps.runs.start = (request) => {
@@ -418,7 +418,7 @@ describe('a start by one replica', () => {
     cancel();
     await other.reconcile();
     other.clock.now += 15_000;
-    // The request that got no answer is carried out after all.
+    // The start request that got no response takes effect after all.
     world.once('get', 'DRPlanExecution', () => {
       const run = {
         workflowId,
@@ -438,14 +438,14 @@ describe('a start by one replica', () => {
   });
 });
 
-describe('a start by a replica that has not seen the newest workflow', () => {
+describe('a start by a replica that has not seen the latest DRWorkflow', () => {
   const setup = () => {
     const world = createWorld();
     populate(world);
     return { world, replica: createReplica(world) };
   };
 
-  it('runs what the API server has', async () => {
+  it('runs the version on the API server', async () => {
     const { world, replica } = setup();
     world.put(workflow('http://127.0.0.1:1/corrected', 2));
     expect(await replica.reconcile()).toBe(0);
@@ -463,7 +463,7 @@ describe('a start by a replica that has not seen the newest workflow', () => {
     });
   });
 
-  it('runs nothing when a workflow is gone', async () => {
+  it('runs nothing if a workflow was deleted', async () => {
     const { world, replica } = setup();
     world.remove('DRWorkflow', 'w');
     await replica.reconcile();
@@ -472,13 +472,13 @@ describe('a start by a replica that has not seen the newest workflow', () => {
   });
 });
 
-describe('a plan whose holder was deleted', () => {
+describe('a plan whose lock holder was deleted', () => {
   const deleted = async () => {
     const world = createWorld();
     populate(world);
     await createReplica(world, { clusterId: 'this' }).reconcile();
     world.remove('DRPlanExecution', 'e');
-    // The Temporal that is connected now knows no such run.
+    // The Temporal that is now connected has no such run.
     world.runsById.clear();
     return world;
   };
@@ -489,14 +489,14 @@ describe('a plan whose holder was deleted', () => {
     return world.plan().status?.currentExecution;
   };
 
-  it('stays locked while another Temporal is connected than the one of its run', async () => {
+  it('stays locked while the bridge is connected to a different Temporal than the run used', async () => {
     const world = await deleted();
     expect(await sweep(world, { clusterId: 'another' })).toBeDefined();
     expect(await sweep(world, { clusterId: 'this', namespaceId: 'elsewhere' })).toBeDefined();
     expect(await sweep(world, { clusterId: 'this' })).toBeUndefined();
   });
 
-  it('is freed where only the namespace is known', async () => {
+  it('is unlocked if only the Temporal namespace is known', async () => {
     expect(await sweep(await deleted(), {})).toBeUndefined();
   });
 });

@@ -21,7 +21,7 @@ const execution = (uid: string, planRef: string, parent?: string): CachedExecuti
   spec: { planRef, operationType: 'Execute' },
 });
 
-it('goes with its cache: what is new, what changed, what is gone', () => {
+it('tracks additions, updates and deletions in its cache', () => {
   let tell: (change: Change<CachedExecution>) => void = () => undefined;
   const index = createRetentionIndex({ onChange: (handler) => (tell = handler) });
   const [a, b, part] = [execution('a', 'p'), execution('b', 'p'), execution('part', 'q', 'a')];

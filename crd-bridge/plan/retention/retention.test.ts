@@ -14,7 +14,7 @@ interface Case {
 const minute = (n: number): string => new Date(Date.UTC(2026, 0, 1, 0, n)).toISOString();
 const NOW = Date.parse(minute(60));
 
-/** The execution that began in a minute and ended in the next, as the cache keeps it: reverted unless said otherwise. */
+/** A cached execution that started in minute `at` and ended a minute later. It is reverted by default. */
 const ended = (name: string, at: number, more: Case = {}): CachedExecution => ({
   metadata: {
     name,
@@ -76,20 +76,20 @@ function names(
 
 const four = [ended('c', 3), ended('a', 1), ended('d', 4), ended('b', 2)];
 
-describe('what is due', () => {
-  it('is nothing unless somebody asks', () => {
+describe('retention', () => {
+  it('removes nothing unless it is configured', () => {
     expect(names(four, {})).toEqual([]);
     expect(names(four, undefined)).toEqual([]);
   });
 
-  it('is what is over the limit, oldest first', () => {
+  it('removes executions over the limit, oldest first', () => {
     expect(names(four, { spec: { historyLimit: 2 } })).toEqual(['a', 'b']);
     expect(names(four, { spec: { historyLimit: 0 } })).toEqual(['a', 'b', 'c', 'd']);
     expect(names(four, {}, { historyLimit: 3 })).toEqual(['a']);
     expect(names(four, { spec: { historyLimit: 4 } }, { historyLimit: 1 })).toEqual([]);
   });
 
-  it('is what ended long enough ago: by its own word, by its plan, by the default', () => {
+  it('removes executions past their TTL, taken from the execution, then the plan, then the default', () => {
     // `b` ended in minute 3, 57 minutes ago.
     const minutes = (n: number): number => n * 60;
     expect(names(four, {}, { ttlMs: 57 * 60_000 })).toEqual(['a', 'b']);
@@ -102,7 +102,7 @@ describe('what is due', () => {
     expect(names(own, undefined)).toEqual(['short']);
   });
 
-  it('is not what has no end, or is on its way out', () => {
+  it('skips executions that have no completion time or are terminating', () => {
     const going = ended('going', 1);
     going.metadata.deletionTimestamp = minute(5);
     expect(
@@ -113,15 +113,15 @@ describe('what is due', () => {
   });
 });
 
-describe('what is needed stays [S5.29]', () => {
+describe('retention keeps executions that are still needed [S5.29]', () => {
   const none = { spec: { historyLimit: 0 } };
 
-  it('the newest run that is not reverted, and not what it overlays', () => {
+  it('keeps the latest unreverted run, but not the runs that it supersedes', () => {
     expect(names([standing('old', 1), standing('new', 2)], none)).toEqual(['old']);
     expect(names([standing('old', 1), ended('undone', 2)], none)).toEqual(['undone']);
   });
 
-  it('all that it builds on, back to the last run of the whole plan', () => {
+  it('keeps every run that the latest one builds on, back to the last full run of the plan', () => {
     const chain = [
       standing('before', 1),
       standing('install', 2, { spec: { mode: 'Install' } }),
@@ -133,7 +133,7 @@ describe('what is needed stays [S5.29]', () => {
     expect(names(chain, none)).toEqual(['before', 'harmless']);
   });
 
-  it('what the plan is said to be executed by', () => {
+  it('keeps the run that status.executedBy of the plan names', () => {
     const status = {
       phase: 'Executed',
       executedBy: { apiVersion: 'v1', kind: 'DRPlanExecution', name: 'old', uid: 'old' },
@@ -143,28 +143,28 @@ describe('what is needed stays [S5.29]', () => {
     ).toEqual(['older']);
   });
 
-  it('one whose revert has stopped half way', () => {
+  it('keeps a partially reverted run', () => {
     const half = standing('half', 1, { stub: { isTouched: true } });
     const whole = standing('whole', 2, { stub: { isTouched: true, hasEffects: false } });
     expect(names([half, whole, standing('new', 3)], none)).toEqual(['whole']);
   });
 
-  it('everything of a plan on which somebody runs, or is about to', () => {
+  it('keeps all executions of a plan that is running or about to run', () => {
     expect(names([...four, running('r')], none)).toEqual([]);
     const currentExecution = { apiVersion: 'v1', kind: 'DRPlanExecution', name: 'x', uid: 'x' };
     expect(names(four, { ...none, status: { currentExecution } })).toEqual([]);
   });
 
-  it('one whose row in the history is open', () => {
+  it('keeps an execution whose history row is open', () => {
     const row = { name: 'a', uid: 'a', operationType: 'Execute', phase: 'Running' };
     expect(names(four, { ...none, status: { executionHistory: [row] } })).toEqual(['b', 'c', 'd']);
   });
 
-  it.each(['Declared', 'StopUnconfirmed', 'Foreign'] as const)('%s', (kept) => {
+  it.each(['Declared', 'StopUnconfirmed', 'Foreign'] as const)('keeps an execution that is marked %s', (kept) => {
     expect(names([ended('a', 1, { stub: { kept } }), ended('b', 2)], none)).toEqual(['b']);
   });
 
-  it('what is part of another execution goes with that, and keeps it while it is needed itself', () => {
+  it('removes a nested execution with its parent, and keeps the parent while the nested one is needed', () => {
     const part = (more: Case = {}) => ended('part', 1, { owner: 'a', ...more, spec: { planRef: 'q' } });
     expect(names([...four, part()], none)).toEqual(['a', 'b', 'c', 'd']);
     expect(names([...four, part({ status: { revertedBy: undefined } })], none)).toEqual(['b', 'c', 'd']);
@@ -173,12 +173,12 @@ describe('what is needed stays [S5.29]', () => {
       'c',
       'd',
     ]);
-    // Of its own plan it is not removed alone.
+    // The retention settings of its own plan never remove a nested execution separately.
     expect(names([ended('part', 1, { owner: 'gone' })], none)).toEqual([]);
   });
 });
 
-it('judges thousands of one plan in a moment', () => {
+it('evaluates thousands of executions of one plan quickly', () => {
   const many = Array.from({ length: 5000 }, (_, index) => standing(`e${index}`, index / 100));
   const began = performance.now();
   expect(names(many, { spec: { historyLimit: 0 } })).toHaveLength(4999);

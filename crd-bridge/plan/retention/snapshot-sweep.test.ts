@@ -27,7 +27,7 @@ function rig(options: {
   named?: string[];
   busy?: string[];
   closed?: boolean;
-  /** Between the list of the revisions and their deletion. */
+  /** Runs between listing the revisions and deleting them. */
   meanwhile?: (revisions: KubeMeta[]) => void;
 }) {
   const { revisions, named = [], busy = [] } = options;
@@ -72,7 +72,7 @@ function rig(options: {
 
 const owners = [{ apiVersion: API_VERSION, kind: 'DRPlanExecution', name: 'x', uid: 'x' }];
 
-it('[F1] removes what was last used an hour ago and nobody names, and nothing else [S5.19]', async () => {
+it('removes only unreferenced snapshots that have been unused for an hour [S5.19]', async () => {
   const { sweep, removed } = rig({
     revisions: [
       revision('old'),
@@ -92,7 +92,7 @@ it('[F1] removes what was last used an hour ago and nobody names, and nothing el
   expect(removed).toEqual(['old', 'old-1', 'unmarked']);
 });
 
-it('[F1] leaves one that a run has begun to use since it was judged', async () => {
+it('keeps a snapshot that a run started to use after it was evaluated', async () => {
   const { sweep, removed } = rig({
     revisions: [revision('a'), revision('b')],
     meanwhile: ([first]) => {
@@ -103,7 +103,7 @@ it('[F1] leaves one that a run has begun to use since it was judged', async () =
   expect(removed).toEqual(['b']);
 });
 
-it('[F1] removes nothing while nothing may be begun', async () => {
+it('removes nothing while the start gate is closed', async () => {
   const { sweep, removed } = rig({ revisions: [revision('a')], closed: true });
   await sweep();
   expect(removed).toEqual([]);

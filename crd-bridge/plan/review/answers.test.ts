@@ -63,7 +63,7 @@ const recordOf = (result: ReturnType<typeof review>) =>
   'stamps' in result ? readAnswers(result.stamps[approvals]) : [];
 
 describe('an answer to an approval', () => {
-  it('becomes a record of who gave it, and leaves room for the next', () => {
+  it('is recorded with its author, and its annotation is cleared for the next answer', () => {
     const result = review({ [approve]: '0/0/0 fine' });
     expect(result).toMatchObject({ stamps: { [approve]: undefined, [reject]: undefined } });
     expect(recordOf(result)).toMatchObject([
@@ -80,7 +80,7 @@ describe('an answer to an approval', () => {
     ]);
   });
 
-  it('is refused at once when it cannot count, saying why', () => {
+  it('is rejected immediately, with the reason, if it cannot count', () => {
     expect(review({ [approve]: '' }, { user: 'mallory' })).toEqual({
       refused: 'mallory is not among the approvers (bob, group ops)',
     });
@@ -92,7 +92,7 @@ describe('an answer to an approval', () => {
     expect(review({ [approve]: '', [reject]: '' })).toHaveProperty('refused');
   });
 
-  it('cannot be forged or taken away', () => {
+  it('cannot be forged or removed', () => {
     const forged = JSON.stringify([{ id: 'x', user: 'bob' }]);
     expect(review({ [approvals]: forged })).toEqual({ isNew: false, stamps: { [approvals]: undefined } });
     const before = { [approvals]: '[]' };
@@ -102,7 +102,7 @@ describe('an answer to an approval', () => {
     });
   });
 
-  it('that was there before is not given again', () => {
+  it('is not recorded again if its annotation was already present', () => {
     expect(review({}, { before: { [approve]: 'old' } })).toEqual({
       isNew: false,
       stamps: { [approvals]: undefined },
@@ -110,7 +110,7 @@ describe('an answer to an approval', () => {
   });
 });
 
-it('reads no records but its own', () => {
+it('reads only well-formed, verified records', () => {
   expect(readAnswers('no json')).toEqual([]);
   expect(readAnswers('{"a":1}')).toEqual([]);
   const good = {

@@ -7,7 +7,7 @@ import type { AuthorizationMode } from './authority.js';
 
 const plan = { namespace: 'shop', name: 'switch' };
 
-/** An API server that says what it was asked, and allows these verbs. */
+/** A fake API server that records access reviews and allows the given verbs. */
 function server(allowed: readonly string[], mode: AuthorizationMode = 'Enforce') {
   const asked: unknown[] = [];
   const kube = {
@@ -20,7 +20,7 @@ function server(allowed: readonly string[], mode: AuthorizationMode = 'Enforce')
   return { asked, authority: createAuthority(kube, mode) };
 }
 
-it('asks with all that the API server knows of the user', async () => {
+it('sends all known user attributes in the access review', async () => {
   const { asked, authority } = server(['execute']);
   const alice = { user: 'alice', uid: 'u', groups: ['ops', ' ', ''], extra: { scopes: ['a'] } };
   expect(await authority.onPlan(alice, ['execute'], plan)).toBeUndefined();
@@ -41,7 +41,7 @@ it('asks with all that the API server knows of the user', async () => {
   ]);
 });
 
-it('names what is missing and how to grant it', async () => {
+it('names the missing permission and how to grant it', async () => {
   const { authority } = server([]);
   expect(await authority.onPlan({ user: 'bob' }, ['revert', 'drill'], plan)).toMatchObject({
     reason: 'NotAuthorized',
@@ -51,7 +51,7 @@ it('names what is missing and how to grant it', async () => {
   });
 });
 
-it.each(['use', 'impersonate'])('lets those use an account who have the verb %s', async (verb) => {
+it.each(['use', 'impersonate'])('lets a user with the verb %s use a service account', async (verb) => {
   const account = { namespace: 'shop', name: 'acts' };
   expect(await server([verb]).authority.useAccount({ user: 'a' }, account, 'switch')).toBeUndefined();
   expect(await server(['get']).authority.useAccount({ user: 'a' }, account, 'switch')).toMatchObject({
@@ -59,14 +59,14 @@ it.each(['use', 'impersonate'])('lets those use an account who have the verb %s'
   });
 });
 
-it.each(['', ' ', '\n'])('lets nobody called %j do anything, whatever their groups [SEC1]', async (user) => {
+it.each(['', ' ', '\n'])('denies the blank username %j, regardless of its groups [SEC1]', async (user) => {
   const { asked, authority } = server(['execute']);
   const subject = { user, groups: ['system:masters'] };
   expect(await authority.onPlan(subject, ['execute'], plan)).toMatchObject({ reason: 'NotAuthorized' });
   expect(asked).toEqual([]);
 });
 
-it('does not let anybody pass because the API server does not answer', async () => {
+it('fails closed when the API server does not respond', async () => {
   const error = new KubeError('down', { code: 0, reason: 'Unreachable' });
   const kube = { raw: () => Promise.reject(error) } as unknown as KubeClient;
   const authority = createAuthority(kube, 'Enforce');

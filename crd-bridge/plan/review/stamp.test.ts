@@ -43,7 +43,7 @@ async function review(
     ...(operation === 'UPDATE' && { oldObject: object(before) }),
   };
   const response = await stamp(deps, request);
-  if (!response.allowed) throw new Error('a stamp refuses nothing');
+  if (!response.allowed) throw new Error('stamping must never reject a request');
   const result = structuredClone(object(after)) as unknown as Record<string, unknown>;
   for (const step of response.patch ?? []) {
     const given = step.op === 'remove' ? undefined : step.value;
@@ -76,7 +76,7 @@ async function stamped(
   return rest;
 }
 
-it('says who created an execution, whatever the object claims', async () => {
+it('records who created an execution, regardless of what the object claims', async () => {
   expect(await stamped('CREATE', undefined)).toEqual({ [requestedBy]: 'alice' });
   expect(await stamped('CREATE', { x: 'y', [requestedBy]: 'root', [cancelRequestedBy]: 'root' })).toEqual({
     x: 'y',
@@ -90,12 +90,12 @@ it('says who created an execution, whatever the object claims', async () => {
   });
 });
 
-it('says the same when a review comes again [SEC12]', async () => {
+it('returns the same result when a review is repeated [SEC12]', async () => {
   const first = await stamped('CREATE', { [cancel]: 'true' });
   expect(await stamped('CREATE', { [cancel]: 'true' })).toEqual(first);
 });
 
-it('gives what is new its finalizer, its label and a stamp that its start believes [F11] [F20] [S5.1] [S5.8]', async () => {
+it('adds the finalizer, the plan label and an admission stamp that the start accepts [S5.1] [S5.8]', async () => {
   const metadata = await review('CREATE', { labels: { x: 'y' } });
   expect(metadata).toMatchObject({
     labels: { x: 'y', [LABELS.plan]: 'p' },
@@ -120,7 +120,7 @@ it('gives what is new its finalizer, its label and a stamp that its start believ
   });
 });
 
-it('believes the stamp of what gets its name later [F20]', async () => {
+it('accepts the stamp of an execution that uses generateName', async () => {
   const metadata = await review('CREATE', { name: '', generateName: 'run-' });
   const stored = {
     ...metadata,
@@ -135,7 +135,7 @@ it('believes the stamp of what gets its name later [F20]', async () => {
 
 const UID = '11111111-0000-4000-8000-000000000000';
 
-it('leaves the stamp of a copy as it is, and all its marks where a restore may write status too [S5.60]', async () => {
+it('keeps the stamp of a restored copy, and all its annotations if the user may also write status [S5.60]', async () => {
   const marks = { [ANNOTATIONS.stamp]: UID, [requestedBy]: 'bob', [key]: 'k', [nestedIn]: '{}' };
   expect((await review('CREATE', { annotations: marks })).annotations).toEqual({
     [ANNOTATIONS.stamp]: UID,
@@ -173,21 +173,21 @@ it.each<[string, Partial<Metadata>]>([
   ['our finalizer', { finalizers: [FINALIZERS.execution] }],
   ['a uid stamp', { annotations: { [ANNOTATIONS.stamp]: 'an earlier uid' } }],
   [
-    'an admission stamp of before',
+    'an earlier admission stamp',
     { annotations: { [admission]: '{"time":"2020-01-01T00:00:00Z","spec":"","seal":""}' } },
   ],
   ['the label of a restore tool', { labels: { 'velero.io/restore-name': 'nightly' } }],
-])('marks what arrives with %s as a copy, which never starts [F20] [S5.11]', async (_, metadata) => {
+])('marks an execution created with %s as a copy, which never starts [S5.11]', async (_, metadata) => {
   const { annotations, finalizers } = await review('CREATE', metadata);
   expect(annotations).toMatchObject({ [ANNOTATIONS.stamp]: COPY_STAMP });
   expect(annotations).not.toHaveProperty([admission]);
   expect(finalizers).toEqual(metadata.finalizers);
-  // Nobody was asked for the right to run the plan: without its label it is a copy still.
+  // The permission to run the plan was never checked, so the execution must stay a copy even without its label.
   const now = await review('UPDATE', { annotations: {} }, { annotations: annotations ?? {} });
   expect(checkRestored({ metadata: now } as DRPlanExecution)).toMatchObject({ reason: 'RestoredCopy' });
 });
 
-it('says who cancelled, and keeps what was said before', async () => {
+it('records who canceled, and keeps the existing records', async () => {
   const before = { [requestedBy]: 'bob' };
   expect(await stamped('UPDATE', { ...before, [cancel]: 'true' }, before)).toEqual({
     [requestedBy]: 'bob',
@@ -199,7 +199,7 @@ it('says who cancelled, and keeps what was said before', async () => {
   expect(await stamped('UPDATE', { ...before, [cancelRequestedBy]: 'carol' }, cancelled)).toEqual(before);
 });
 
-it('lets nobody change or remove a stamp', async () => {
+it('prevents users from changing or removing a stamp', async () => {
   const before = { [requestedBy]: 'bob', [cancel]: 'true', [cancelRequestedBy]: 'bob' };
   expect(await stamped('UPDATE', undefined, { [requestedBy]: 'bob' })).toEqual({ [requestedBy]: 'bob' });
   expect(
@@ -208,7 +208,7 @@ it('lets nobody change or remove a stamp', async () => {
   expect(await stamped('UPDATE', { [requestedBy]: 'root' }, {})).toEqual({});
 });
 
-it('keeps what the bridge says about nested executions, and lets nobody else say it', async () => {
+it('keeps the nesting annotations of the bridge, and prevents users from setting them', async () => {
   expect(await stamped('CREATE', { [nestedIn]: '{}', [key]: 'k' })).toEqual({ [requestedBy]: 'alice' });
   const before = { [requestedBy]: 'bob', [nestedIn]: '{}', [key]: 'k' };
   expect(await stamped('UPDATE', { [requestedBy]: 'bob', [nestedIn]: 'x' }, before)).toEqual(before);

@@ -5,14 +5,14 @@ import { Refused } from './refused.js';
 const plan = (serviceAccountName?: string) => ({ name: 'p', spec: { serviceAccountName } });
 const settings = { controllerIdentity: false };
 
-it('is the plan’s, else the default of the bridge, else the controller’s where that is allowed [S1.5]', () => {
+it('uses the account of the plan, then the default account, then the controller identity if allowed [S1.5]', () => {
   expect(accountOf(plan('own'), { ...settings, defaultServiceAccount: 'default' })).toBe('own');
   expect(accountOf(plan(), { ...settings, defaultServiceAccount: 'default' })).toBe('default');
   expect(accountOf(plan(), { controllerIdentity: true })).toBeUndefined();
   expect(() => accountOf(plan(), settings)).toThrow(Refused);
 });
 
-it('is for a revert the one that acted, whatever the plan says now', () => {
+it('uses the account of the target run for a revert, even if the plan has changed', () => {
   expect(accountOf(plan('new'), settings, { serviceAccountName: 'old' })).toBe('old');
   expect(accountOf(plan('new'), settings, {})).toBe('new');
 });
@@ -31,7 +31,7 @@ it.each([
   '-a',
   '{{ .params.x }}',
   'a'.repeat(254),
-])('is nobody for the name %j, whatever the installation allows [SEC1]', (name) => {
+])('rejects the account name %j, regardless of the settings [SEC1]', (name) => {
   const generous = { controllerIdentity: true, defaultServiceAccount: 'default' };
   expect(() => accountOf(plan(name), generous)).toThrow(Refused);
   expect(() => accountOf(plan(), generous, { serviceAccountName: name })).toThrow(Refused);

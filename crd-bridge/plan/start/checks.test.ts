@@ -21,8 +21,8 @@ const execution = (over: {
   ...(over.status !== undefined && { status: over.status }),
 });
 
-describe('late', () => {
-  it('is what comes after 15 minutes, or after its own deadline [S5.9]', () => {
+describe('the start deadline', () => {
+  it('is 15 minutes after creation unless the execution sets its own [S5.9]', () => {
     expect(startDeadline(execution({})).toISOString()).toBe('2026-01-01T00:15:00.000Z');
     expect(checkDeadline(execution({}), new Date('2026-01-01T00:15:00Z'))).toBeUndefined();
     expect(checkDeadline(execution({}), new Date('2026-01-01T00:15:01Z'))).toMatchObject({
@@ -32,7 +32,7 @@ describe('late', () => {
     expect(checkDeadline(patient, new Date('2026-01-01T01:59:00Z'))).toBeUndefined();
   });
 
-  it('is a moment that can be written down, however many seconds are given', () => {
+  it('is a valid date however large startDeadlineSeconds is', () => {
     const endless = execution({
       spec: { startDeadlineSeconds: Number.MAX_SAFE_INTEGER, requestedAt: '2026-01-01T00:00:00Z' },
     });
@@ -41,14 +41,14 @@ describe('late', () => {
   });
 });
 
-describe('a restored copy', () => {
+describe('restored copy detection', () => {
   it.each([
     ['its own stamp', { annotations: { [ANNOTATIONS.stamp]: 'me' } }, false],
     ['no stamp', {}, false],
-    ['the stamp of another', { annotations: { [ANNOTATIONS.stamp]: 'other' } }, true],
+    ['the stamp of another object', { annotations: { [ANNOTATIONS.stamp]: 'other' } }, true],
     ['a label of a restore tool', { labels: { 'velero.io/restore-name': 'r' } }, true],
     ['a label of a backup product', { labels: { 'k10.kasten.io/appName': 'a' } }, true],
-  ])('with %s [S5.11]', (_, metadata, refused) => {
+  ])('classifies an execution with %s [S5.11]', (_, metadata, refused) => {
     expect(checkRestored(execution({ metadata }))?.reason).toBe(refused ? 'RestoredCopy' : undefined);
   });
 });
@@ -62,33 +62,33 @@ describe('the original of a restored copy', () => {
   });
 
   it.each([
-    ['is the one of its stamp, where the recorded run bears that out', stamped(UID), ran('11111111'), UID],
+    ['is the uid in its stamp if the recorded run confirms it', stamped(UID), ran('11111111'), UID],
     [
-      'is unknown where the run was another one: anybody may write a stamp',
+      'is unknown if the recorded run does not match, because any user can write a stamp',
       stamped(UID),
       ran('22222222'),
       undefined,
     ],
     ['is unknown without a run', stamped(UID), undefined, undefined],
-    ['is unknown where the stamp is no uid', stamped('11111111'), ran('11111111'), undefined],
+    ['is unknown if the stamp is not a uid', stamped('11111111'), ran('11111111'), undefined],
     ['is unknown without a stamp', {}, ran('11111111'), undefined],
-    ['is itself with its own stamp', { ...stamped(UID), uid: UID }, ran('11111111'), undefined],
+    ['is undefined if the execution has its own stamp', { ...stamped(UID), uid: UID }, ran('11111111'), undefined],
   ])('%s [S5.60]', (_, metadata, status, origin) => {
     expect(originOf(execution({ metadata, status }))).toBe(origin);
   });
 
-  it('may have gone on, and the refusal says so [S5.60]', () => {
+  it('may have kept running, which the rejection message mentions [S5.60]', () => {
     const live = execution({ metadata: stamped(UID), status: ran('11111111', 'Running') });
     expect(checkRestored(live)?.message).toContain(
-      'when it was backed up, it ran as "dr/c0ffee00/ns/e/11111111", and what that run has done since is not known here',
+      'at backup time it was running as "dr/c0ffee00/ns/e/11111111", and that run\'s later progress is unknown here',
     );
     const ended = execution({ metadata: stamped(UID), status: ran('11111111') });
-    expect(checkRestored(ended)?.message).not.toContain('backed up');
+    expect(checkRestored(ended)?.message).not.toContain('at backup time');
   });
 });
 
 describe('an execution of the previous controller', () => {
-  it('is one without a stamp that already has a phase [S5.14]', () => {
+  it('is recognized by having a phase but no stamp [S5.14]', () => {
     const status = { phase: 'Running' };
     const stamped = { annotations: { [ANNOTATIONS.stamp]: 'me' } };
     expect(checkAbandoned(execution({ status }))?.reason).toBe('AbandonedByPreviousController');
@@ -97,19 +97,19 @@ describe('an execution of the previous controller', () => {
   });
 });
 
-describe('a name used again', () => {
+describe('a reused execution name', () => {
   const history = {
     executionHistory: [{ name: 'e', uid: 'old', operationType: 'Execute', phase: 'Succeeded' }],
   };
   const tracked = { labels: { 'argocd.argoproj.io/instance': 'app' } };
 
-  it('is refused when a GitOps tool applied it [S5.12]', () => {
+  it('is rejected if a GitOps tool applied it [S5.12]', () => {
     expect(checkNameReused(execution({ metadata: tracked }), history)?.reason).toBe('NameReused');
     const flux = { labels: { 'kustomize.toolkit.fluxcd.io/name': 'app' } };
     expect(checkNameReused(execution({ metadata: flux }), history)?.reason).toBe('NameReused');
   });
 
-  it('is refused too when the original controller ran it, whose rows have no uid [S5.12]', () => {
+  it('is also rejected if bcs-drplan-controller ran it, whose history rows have no uid [S5.12]', () => {
     const rows = { executionHistory: [{ name: 'e', operationType: 'Execute', phase: 'Succeeded' }] };
     expect(checkNameReused(execution({ metadata: tracked }), rows)).toMatchObject({
       reason: 'NameReused',
@@ -118,7 +118,7 @@ describe('a name used again', () => {
     expect(checkNameReused(execution({}), rows)).toBeUndefined();
   });
 
-  it('is fine by hand, for a first use, and for the very same object', () => {
+  it('is accepted for a manual creation, a first use, and the same object', () => {
     expect(checkNameReused(execution({}), history)).toBeUndefined();
     expect(checkNameReused(execution({ metadata: tracked }), undefined)).toBeUndefined();
     expect(checkNameReused(execution({ metadata: { ...tracked, uid: 'old' } }), history)).toBeUndefined();

@@ -46,12 +46,12 @@ const actionsOf = (count: number, more: (name: string) => Partial<Action> = () =
     };
   });
 
-describe('[F3] what is admitted can be run and reverted [S6.10]', () => {
-  it('with 2,000 actions of names of 90 bytes', () => {
+describe('the size check admits only plans that can be run and reverted [S6.10]', () => {
+  it('accepts 2,000 actions with 90-byte names', () => {
     expect(checkFits(snapshotOf(actionsOf(100)))).toBeUndefined();
   });
 
-  it('with a custom rollback in each of them, too', () => {
+  it('accepts 2,000 actions that each have a custom rollback', () => {
     const rollback = {
       type: 'KubernetesResource',
       resource: { operation: 'Apply', manifest: manifest('c') },
@@ -59,19 +59,19 @@ describe('[F3] what is admitted can be run and reverted [S6.10]', () => {
     expect(checkFits(snapshotOf(actionsOf(100, () => ({ rollback }))))).toBeUndefined();
   });
 
-  it('with conditions over what has ended before', () => {
+  it('accepts conditions on the phases of earlier actions', () => {
     const when = "!phases.exists(p, phases[p] == 'Failed')";
     expect(checkFits(snapshotOf(actionsOf(100, () => ({ when }))))).toBeUndefined();
   });
 
-  it('with rollbacks that read an answer, counted as long as it may be', () => {
+  it('counts an HTTP response that rollbacks read at its maximum size', () => {
     const http = { url: 'https://gslb.example.com/move', method: 'POST' };
     const ask: Action = { name: 'ask', type: 'HTTP', http };
     const rollback: Action['rollback'] = {
       type: 'HTTP',
       http: { ...http, body: '{{ .outputs.ask.httpResponse.body }}' },
     };
-    // Each of 99 readers of an answer of 4 KiB: 20 stages of that would take 8 MiB, told again by each.
+    // 99 actions read one 4 KiB response. Repeating it for each reader would take 8 MiB over 20 stages.
     const readers = actionsOf(99, () => ({ type: 'HTTP', resource: undefined, http, rollback }));
     expect(checkFits(snapshotOf([ask, ...readers]))).toBeUndefined();
     const own = (count: number): Action[] =>
@@ -84,11 +84,11 @@ describe('[F3] what is admitted can be run and reverted [S6.10]', () => {
     expect(checkFits(snapshotOf(own(5)))).toBeUndefined();
     expect(checkFits(snapshotOf(own(100)))).toMatchObject({
       reason: 'PlanTooLarge',
-      message: expect.stringMatching(/^a revert of the run would take/) as string,
+      message: expect.stringMatching(/^a revert of the run would need/) as string,
     });
   });
 
-  it('and what is too large is refused with the figure', () => {
+  it('rejects an oversized plan and reports its size', () => {
     const nameOf = (index: number): string => `${index}-`.padEnd(250, 'n');
     const actions = actionsOf(100).map((action, index) => ({
       ...action,
@@ -98,7 +98,7 @@ describe('[F3] what is admitted can be run and reverted [S6.10]', () => {
     const refusal = checkFits(snapshotOf(actions));
     expect(refusal).toMatchObject({ reason: 'PlanTooLarge' });
     expect(refusal?.message).toMatch(
-      /^(a revert of )?the run would take \d{4} KiB to start, and Temporal takes 1984 KiB; split/,
+      /^(a revert of )?the run would need \d{4} KiB of input, but Temporal accepts at most 1984 KiB; split/,
     );
   });
 });

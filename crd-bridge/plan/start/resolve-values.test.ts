@@ -5,7 +5,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { resolveValues } from './resolve-values.js';
 
-/** Objects of one namespace, and what was asked about them. */
+/** A fake cluster with the objects of one namespace. It records every get. */
 function cluster(objects: KubeObject[]) {
   const asked: string[] = [];
   const kube = {
@@ -16,7 +16,7 @@ function cluster(objects: KubeObject[]) {
     },
     list: () => Promise.resolve({ metadata: { resourceVersion: '1' }, items: objects }),
   } as unknown as KubeClient;
-  return { asked, context: { kube, identity: 'somebody', namespace: 'ns', executionName: 'e' } };
+  return { asked, context: { kube, identity: 'test-user', namespace: 'ns', executionName: 'e' } };
 }
 
 const site = (name: string, region: string, created = '2026-01-01T00:00:00Z'): KubeObject => ({
@@ -55,7 +55,7 @@ const snapshotOf = (levels: {
   runMode: 'Planned',
 });
 
-it('looks the same reference up once, and says of each value where it came from [S1.23]', async () => {
+it('resolves a repeated reference once, and records the source of each value [S1.23]', async () => {
   const { asked, context } = cluster([site('here', 'eu')]);
   const { plan, resolved } = await resolveValues(
     snapshotOf({ global: [from('a', { name: 'here' }), from('b', { name: 'here' })] }),
@@ -73,7 +73,7 @@ it('looks the same reference up once, and says of each value where it came from 
   ]);
 });
 
-it('shows a reference what was found for lower levels, and asks for nothing that an execution overrides [S1.23]', async () => {
+it('lets a reference use values from lower levels, and skips references that the execution overrides [S1.23]', async () => {
   const { asked, context } = cluster([site('here', 'eu'), site('eu', 'north'), site('north-p', 'last')]);
   const { plan, params } = await resolveValues(
     snapshotOf({
@@ -99,7 +99,7 @@ it.each([
   ['First', 'a'],
   ['Last', 'c'],
   ['Single', /there are 3: a, b, c/],
-])('chooses %s of several by age, and by name where they are as old [S1.23]', async (select, chosen) => {
+])('applies select %s to several objects, ordered by age and then by name [S1.23]', async (select, chosen) => {
   const old = '2025-01-01T00:00:00Z';
   const { context } = cluster([site('c', 'c'), site('a', 'a', old), site('b', 'b', old)]);
   const params = resolveValues(

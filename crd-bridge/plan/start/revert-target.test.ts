@@ -27,13 +27,13 @@ describe('the target of a revert', () => {
   it.each([
     ['Succeeded', target(), undefined],
     ['Failed', target({ phase: 'Failed' }), undefined],
-    ['cancelled, in the spelling of the original', target({ phase: 'Canceled' }), undefined],
-    ['not there', undefined, 'TargetNotFound'],
+    ['Canceled, as bcs-drplan-controller spells it', target({ phase: 'Canceled' }), undefined],
+    ['missing', undefined, 'TargetNotFound'],
     ['running', target({ phase: 'Running' }), 'TargetNotFinished'],
     ['reverted', target({ revertedBy: { name: 'x' } }), 'AlreadyReverted'],
     ['without a snapshot', target({ snapshotRef: undefined }), 'NoSnapshot'],
     [
-      'of another plan',
+      'from another plan',
       { ...target(), spec: { planRef: 'q', operationType: 'Execute' as const } },
       'TargetOfAnotherPlan',
     ],
@@ -42,18 +42,18 @@ describe('the target of a revert', () => {
       { ...target(), spec: { planRef: 'p', operationType: 'Revert' as const } },
       'TargetNotAnExecute',
     ],
-  ])('that is %s [S1.3] [S5.45]', (_, object, reason) => {
+  ])('is validated when it is %s [S1.3] [S5.45]', (_, object, reason) => {
     expect(checkTarget(revert(), object)?.reason).toBe(reason);
   });
 
-  it('is not on its way out', () => {
+  it('must not be terminating', () => {
     expect(checkStays(target())).toBeUndefined();
     const { metadata, ...rest } = target();
     const going = { ...rest, metadata: { ...metadata, deletionTimestamp: '2026-01-03T00:00:00Z' } };
     expect(checkStays(going)?.reason).toBe('TargetBeingDeleted');
   });
 
-  it('is needed by its reverts that have not ended', () => {
+  it('is needed by its unfinished reverts', () => {
     const { metadata } = revert();
     const deletionTimestamp = '2026-01-03T00:00:00Z';
     const held = { ...metadata, deletionTimestamp, finalizers: [FINALIZERS.execution] };
@@ -69,7 +69,7 @@ describe('the target of a revert', () => {
     expect(openRevertsOf(target(), [target({ phase: 'Running' }, 'run')])).toEqual([]);
   });
 
-  it('is the newest run that still has effects, unless forced [S5.45]', () => {
+  it('must be the latest run that still has effects, unless forced [S5.45]', () => {
     const newer: CachedExecution = {
       ...target({ startTime: '2026-01-02T00:00:00Z' }, 'new'),
       stub: { hasEffects: true },
@@ -85,7 +85,7 @@ describe('the target of a revert', () => {
     ).toBeUndefined();
   });
 
-  it('is refused by the name of the newest run after it, in whatever order they are known [F24]', () => {
+  it('is rejected with the name of the latest later run, regardless of list order', () => {
     const run = (name: string, day: number): CachedExecution => ({
       ...target({ startTime: `2026-01-0${day}T00:00:00Z` }, name),
       stub: { hasEffects: true },
@@ -101,7 +101,7 @@ describe('the target of a revert', () => {
     expect(checkNewest(revert(), target(), [run('middle', 2)], [deleted])?.message).toContain('"deleted"');
   });
 
-  it('is not older than a successful run whose record was deleted, unless that was reverted or it is forced', () => {
+  it('must not predate a successful run that was deleted, unless that run was reverted or the revert is forced', () => {
     const row = { name: 'new', uid: 'new', operationType: 'Execute', phase: 'Succeeded' };
     const later = { ...row, startTime: '2026-01-02T00:00:00Z' };
     expect(checkNewest(revert(), target(), [target()], [later])).toMatchObject({
@@ -117,7 +117,7 @@ describe('the target of a revert', () => {
     const earlier = { ...row, startTime: '2025-12-31T00:00:00Z' };
     expect(checkNewest(revert(), target(), [target()], [earlier])).toBeUndefined();
     expect(checkNewest(revert(), target(), [target()], [{ ...later, phase: 'Cancelled' }])).toBeUndefined();
-    // The execution's own object counts more.
+    // The execution object takes precedence over its history row.
     const present: CachedExecution = { ...target({}, 'new'), stub: { hasEffects: false } };
     expect(checkNewest(revert(), target(), [target(), present], [later])).toBeUndefined();
   });
@@ -138,7 +138,7 @@ describe('effects', () => {
     },
   ];
 
-  it('are left by what succeeded and by what may have', () => {
+  it('come from actions that succeeded or may have succeeded', () => {
     expect(hasEffects(stages({ phase: 'Succeeded' }))).toBe(true);
     expect(hasEffects(stages({ phase: 'Failed', effect: 'Unknown' }))).toBe(true);
     expect(hasEffects(stages({ phase: 'Failed', effect: 'None' }, { phase: 'Skipped' }))).toBe(false);

@@ -4,7 +4,7 @@ import { createReplica } from '../testing/replicas.js';
 import { createWorld } from '../testing/world.js';
 import { memoOf, vouchedMemo } from './run-memo.js';
 
-it('[F17] what a run is to execute is believed of those alone that a bridge has begun', async () => {
+it('trusts the memo of a run only if a bridge sealed it', async () => {
   const { sealer } = createReplica(createWorld()).deps;
   const snapshot = { name: 's', namespace: 'ns', digest: 'd', parts: 1 };
   const memo = memoOf({ namespace: 'ns', name: 'e', uid: 'u', snapshot } as never, 'key', sealer);
