@@ -17,7 +17,7 @@ const saying = (message: Message, findings: Findings): Message[] => [
   message.kind === 'report' ? { ...message, findings } : message,
 ];
 
-/** Spoils the first messages of a name. */
+/** Tampers with the first `times` messages that have this name. */
 function spoiling(name: string, spoil: (message: Message) => Message[], times = 1): BrokerOptions['carry'] {
   let seen = 0;
   return (message) => (nameOf(message) === name && (seen += 1) <= times ? spoil(message) : [message]);
@@ -32,7 +32,7 @@ async function play(options: BrokerOptions, clusters: Parameters<typeof createWo
 }
 
 it.each(['current', 'seed'] as const)(
-  'protocol %s moves clusters, each order newer than the last (restart fault 5) [M9.3] [M9.4] [M9.7]',
+  'protocol %s migrates clusters, and each order is newer than the previous one (restart fault 5) [M9.3] [M9.4] [M9.7]',
   async (protocol) => {
     const { verdict, orders } = await play({
       protocol,
@@ -55,7 +55,7 @@ const ALL = ['Validating', 'Initializing', 'Deploying', 'Registering', 'Cleaning
 );
 
 it.each(ALL.filter((name) => name !== 'Deploying to hub-b'))(
-  'completes although "%s" is lost [M9.5]',
+  'completes when "%s" is lost [M9.5]',
   async (name) => {
     const { verdict, broker } = await play({ carry: spoiling(name, () => []) });
     expect(verdict).toEqual(['Completed']);
@@ -63,7 +63,7 @@ it.each(ALL.filter((name) => name !== 'Deploying to hub-b'))(
   },
 );
 
-it('completes when every event comes twice, behind it all earlier ones, and reports have expired (restart fault 9) [M9.4]', async () => {
+it('completes when every event is duplicated and followed by all earlier ones, and reports have expired (restart fault 9) [M9.4]', async () => {
   const earlier: Message[] = [];
   const carry = (message: Message): Message[] => {
     earlier.unshift(message.kind === 'report' ? { ...message, expires: 0 } : message);
@@ -72,7 +72,7 @@ it('completes when every event comes twice, behind it all earlier ones, and repo
   expect((await play({ carry })).verdict).toEqual(['Completed']);
 });
 
-it('sends at each third and once after the deadline, then times out [M9.5]', async () => {
+it('sends an order at each third of the timeout and once after the deadline, then times out [M9.5]', async () => {
   const { outcome, orders } = await play({ carry: () => [] });
   expect(orders.map(({ time }) => (time - (orders[0]?.time ?? 0)) / 1000)).toEqual([0, 100, 200, 300]);
   expect(outcome.stages.Validating?.reason).toBe('Timeout');
@@ -81,7 +81,7 @@ it('sends at each third and once after the deadline, then times out [M9.5]', asy
 it.each([
   [2, 'Completed'],
   [3, 'Failed'],
-])('%i errors in a row end %s (restart fault 3) [M9.5]', async (times, phase) => {
+])('%i consecutive errors end the migration as %s (restart fault 3) [M9.5]', async (times, phase) => {
   expect(
     (
       await play({
@@ -91,13 +91,13 @@ it.each([
   ).toEqual([phase]);
 });
 
-it('lost objects are sent again under a new id (restart fault 10) [M9.7]', async () => {
+it('resends lost objects under a new migration ID (restart fault 10) [M9.7]', async () => {
   const { verdict, orders } = await play({ isOriginal: true, carry: spoiling('bundle', () => []) });
   expect(verdict).toEqual(['Completed']);
   expect(new Set(orders.map(({ migrationId }) => migrationId)).size).toBe(2);
 });
 
-it('a target that restarts in Deploying gets a new round at once [M9.7]', async () => {
+it('starts a new round immediately when the target restarts in Deploying [M9.7]', async () => {
   const world = await createWorld({ a: {} });
   const began = world.clock.now();
   const carry = spoiling('bundle', (bundle) => {
@@ -109,7 +109,7 @@ it('a target that restarts in Deploying gets a new round at once [M9.7]', async 
   expect(world.clock.now() - began).toBeLessThan(100_000);
 });
 
-it("a source's false success does not end its stage (restart fault 1) [M9.6]", async () => {
+it('a false success report from the source does not end its stage (restart fault 1) [M9.6]', async () => {
   const { verdict, broker } = await play({ isOriginal: true }, { a: { prepare: '255s' } });
   expect(verdict).toEqual(['Completed']);
   expect(
@@ -120,7 +120,7 @@ it("a source's false success does not end its stage (restart fault 1) [M9.6]", a
   ).toEqual(['to hub-a', 'to hub-a', 'from hub-a', 'from hub-a', 'to hub-b', 'from hub-b']);
 });
 
-it('completes after the broker was away for an hour (restart fault 4) [M4.6]', async () => {
+it('completes after the broker is unavailable for an hour (restart fault 4) [M4.6]', async () => {
   const world = await createWorld({ a: {} });
   let backAt = 0;
   const carry = spoiling('Registering to hub-b', (order) => {
@@ -132,7 +132,7 @@ it('completes after the broker was away for an hour (restart fault 4) [M4.6]', a
   ).toBe('Completed');
 });
 
-it('cleans only what the target leaves out of its failed clusters [M9.8]', async () => {
+it('cleans up only the clusters that the target does not report as failed [M9.8]', async () => {
   const { outcome, orders, verdict } = await play({}, { a: {}, b: LOST });
   expect(resultsOf(outcome)).toEqual({ a: 'Migrated', b: 'RolledBack' });
   expect(orders.filter(({ stage }) => stage === 'Cleaning').map(({ clusters }) => clusters)).toEqual([
@@ -142,7 +142,7 @@ it('cleans only what the target leaves out of its failed clusters [M9.8]', async
   expect(verdict).toEqual(['Failed', expect.stringContaining('b (RolledBack): stranded')]);
 });
 
-it('an error without names proves nobody, and a later request finishes the rollback (restart fault 8) [M6.4] [M9.8]', async () => {
+it('an error that names no clusters proves no arrival, and a later request finishes the rollback (restart fault 8) [M6.4] [M9.8]', async () => {
   let isBroken = true;
   const carry = (message: Message) =>
     isBroken && /^(Registering|Rollbacking) from hub-b/.test(nameOf(message))
@@ -158,7 +158,7 @@ it('an error without names proves nobody, and a later request finishes the rollb
   });
 });
 
-it("a report in another hub's name, or on another migration, is dropped [M9.1]", async () => {
+it('drops a report that impersonates another hub or is for another migration [M9.1]', async () => {
   const carry = spoiling('Registering from hub-a', (report) => [
     report,
     { ...report, sender: 'hub-b' },
@@ -169,7 +169,7 @@ it("a report in another hub's name, or on another migration, is dropped [M9.1]",
   expect(resultsOf(outcome)).toEqual({ a: 'RolledBack' });
 });
 
-it('takes nothing from flipped clusters while the source is silent [M10.2]', async () => {
+it('removes nothing that flipped clusters need while the source is unresponsive [M10.2]', async () => {
   let isSilent = false;
   const carry = (message: Message): Message[] => {
     isSilent ||= nameOf(message) === 'Registering to hub-b';
@@ -179,7 +179,7 @@ it('takes nothing from flipped clusters while the source is silent [M10.2]', asy
   expect([resultsOf(outcome), world.oracle().violations]).toEqual([{ a: 'RollbackPending' }, {}]);
 });
 
-it('a requested rollback leaves the credential to a cluster that is not secured [M5.4]', async () => {
+it('a requested rollback keeps the credential for a cluster that is not secured [M5.4]', async () => {
   const { world, broker, outcome } = await play({}, { a: { secure: 'never' }, b: LOST });
   expect(resultsOf(await runEpoch(world, { ...broker, after: outcome }))).toEqual({
     a: 'CleanupPending',
@@ -190,7 +190,7 @@ it('a requested rollback leaves the credential to a cluster that is not secured 
   expect(world.target.peek('ClusterRoleBinding', 'global-hub-migration-move-registration')).toBeDefined();
 });
 
-it('the gateway sends no order for other clusters, and none from the future [M9.1]', async () => {
+it('the gateway sends no order for unselected clusters or with a future date [M9.1]', async () => {
   const { world, outcome } = await play({}, { a: {} });
   const spec = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
   const send = (clusters: string[], time: number) =>
@@ -203,7 +203,7 @@ it('the gateway sends no order for other clusters, and none from the future [M9.
   await expect(send(['a'], world.clock.now() * 2)).rejects.toThrow('future');
 });
 
-it('a target takes no other kind from a bundle [M3.4]', async () => {
+it('the target rejects a bundle that contains any other kind [M3.4]', async () => {
   const smuggle = (bundle: Message): Message[] => [
     bundle.kind === 'bundle'
       ? {
@@ -214,12 +214,12 @@ it('a target takes no other kind from a bundle [M3.4]', async () => {
   ];
   const { outcome, verdict } = await play({ carry: spoiling('bundle', smuggle, Infinity) });
   expect([outcome.stages.Deploying?.message, ...verdict]).toEqual([
-    expect.stringContaining('nothing else'),
+    expect.stringContaining('a bundle may contain only'),
     'Failed',
   ]);
 });
 
-it('takes over the claim of an earlier migration, unless that has sent the cluster away [M2.5]', async () => {
+it('takes over the claim of an earlier migration, unless that migration flipped the cluster [M2.5]', async () => {
   for (const [before, phase] of [
     ['{}', 'Completed'],
     ['{"flipped":true}', 'Failed'],
@@ -231,7 +231,7 @@ it('takes over the claim of an earlier migration, unless that has sent the clust
   }
 });
 
-it('a forged report does not add a cluster to those of a Placement [M9.1]', async () => {
+it('a forged report cannot add a cluster to those that a Placement selects [M9.1]', async () => {
   const world = await createWorld({ a: {}, victim: {} });
   const carry = spoiling('Validating from hub-a', (report) =>
     saying(report, { managedClusters: ['a', 'victim'] }),
@@ -241,7 +241,7 @@ it('a forged report does not add a cluster to those of a Placement [M9.1]', asyn
   expect(world.oracle().clusters).toEqual({ a: 'hub-a', victim: 'hub-a' });
 });
 
-it('a klusterlet that reaches the target late in its rollback does not register anew there [M9.8]', async () => {
+it('a klusterlet that reaches the target late in its rollback does not register there again [M9.8]', async () => {
   // The other cluster keeps the target open until it is secured.
   const { world, outcome } = await play({}, { a: { secure: '16m' }, b: { reconnect: '14m30s' } });
   expect([resultsOf(outcome).b, world.oracle().clusters.b]).toEqual(['RolledBack', 'hub-a']);

@@ -6,7 +6,7 @@ import { resourcesOf } from '../../../crd-bridge/migration/queue.js';
 import { createClock } from './clock.js';
 import { createMemoryApi } from './memory-api.js';
 
-it('replicas that race never give a lock to two, and all get their turn although holders die [M2.2]', async () => {
+it('racing replicas never grant a lock twice, and every migration gets its turn even if holders die [M2.2]', async () => {
   const migration = fc.record({
     from: fc.constantFrom('a', 'b'),
     to: fc.constantFrom('c', 'd'),

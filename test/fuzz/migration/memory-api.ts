@@ -4,7 +4,7 @@ import { KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 export type MemoryApi = ReturnType<typeof createMemoryApi>;
-/** Stands around every request of a client. */
+/** Wraps every request of a client. */
 export type Around = <T>(
   request: { verb: string; kind: string; name?: string },
   perform: () => T,
@@ -14,9 +14,12 @@ const idOf = ({ kind, namespace = '', name }: Omit<ObjectKey, 'apiVersion'>): st
   `${kind}/${namespace}/${name}`;
 
 export const kubeError = (code: number, reason: string): KubeError =>
-  new KubeError(`the API server says ${reason}`, { code, reason });
+  new KubeError(`API server error: ${reason}`, { code, reason });
 
-/** An API server in memory: versions, generations, status, preconditions, finalizers, and namespaces that take their content along. */
+/**
+ * An in-memory API server with resource versions, generations, the status subresource, preconditions, finalizers and
+ * cascading namespace deletion.
+ */
 export function createMemoryApi(now: () => number) {
   const objects = new Map<string, KubeObject>();
   const listeners = new Set<(object: KubeObject) => void>();
@@ -80,14 +83,14 @@ export function createMemoryApi(now: () => number) {
     create,
     remove,
     peek: (kind: string, name: string, namespace?: string) => objects.get(idOf({ kind, name, namespace })),
-    /** Lays fields over an object, as a person would. */
+    /** Merges fields into an object, like a manual edit. */
     edit(
       kind: string,
       name: string,
       { metadata, ...fields }: { metadata?: Partial<KubeObject['metadata']>; [field: string]: unknown },
     ): void {
       const old = objects.get(idOf({ kind, name, namespace: metadata?.namespace }));
-      if (old === undefined) throw new Error(`there is no ${kind} ${name}`);
+      if (old === undefined) throw new Error(`${kind} ${name} not found`);
       store({
         ...old,
         ...fields,

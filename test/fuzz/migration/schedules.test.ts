@@ -1,4 +1,4 @@
-/** Random schedules. DROVER_SCHEDULES sets their number, DROVER_SEED the first. */
+/** Random schedules. DROVER_SCHEDULES sets how many run, and DROVER_SEED sets the first seed. */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import type { Knobs } from '../../../local/hubs/simulator/knobs.js';
@@ -10,7 +10,7 @@ const COUNT = Number(process.env.DROVER_SCHEDULES ?? 200);
 const FIRST = Number(process.env.DROVER_SEED ?? 0);
 const DELAYED = ['prepare', 'notice', 'reconnect', 'apply', 'secure', 'return'] as const;
 
-/** Numbers below a bound, the same for the same seed. */
+/** Returns a seeded generator of random integers below a bound. */
 function diceOf(seed: number): (below: number) => number {
   let state = createHash('sha256').update(String(seed)).digest().readUInt32BE();
   return (below) => {
@@ -19,7 +19,10 @@ function diceOf(seed: number): (below: number) => number {
   };
 }
 
-/** Cancels, outages of each party and of the workflow, lost answers, and attempts that freeze between a read and its write. */
+/**
+ * Cancellations, outages of each party and of the workflow, lost responses, and attempts that freeze between a read and
+ * its write.
+ */
 function faultsOf({ clock }: World, roll: (below: number) => number): Faults {
   const awayUntil = { global: 0, source: 0, target: 0 };
   const cancelAt = roll(40);
@@ -31,9 +34,9 @@ function faultsOf({ clock }: World, roll: (below: number) => number): Faults {
     },
     async attempt({ party }, perform) {
       if (roll(70) === 0) awayUntil[party] = clock.now() + roll(900_000);
-      if (clock.now() < awayUntil[party]) throw new Error(`${party} is away`);
+      if (clock.now() < awayUntil[party]) throw new Error(`${party} is unavailable`);
       const answer = await perform();
-      if (roll(25) === 0) throw new Error('the answer is lost');
+      if (roll(25) === 0) throw new Error('the response was lost');
       return answer;
     },
     requests:
@@ -67,7 +70,7 @@ async function play(seed: number): Promise<{ findings: string[]; results: string
       !result.endsWith('Pending') && clusters[name] !== (result === 'Migrated' ? 'hub-b' : 'hub-a'),
   );
 
-  // All troubles end. One request must then finish whatever is left.
+  // Clear all faults. A single request must then finish the remaining work.
   for (const name of world.names) world.setKnobs(name, {});
   await world.clock.drive(world.clock.sleep(600_000));
   const { Validating, Rollbacking, Cleaning } = first.stages;
@@ -82,7 +85,7 @@ async function play(seed: number): Promise<{ findings: string[]; results: string
         operation: first.phase === 'Failed' ? 'Rollback' : 'Clean',
       });
   const findings = [
-    ...untrue.map(([name, result]) => `${name} was called ${result} on ${clusters[name]}`),
+    ...untrue.map(([name, result]) => `${name} was reported as ${result} on ${clusters[name]}`),
     ...(await auditWorld(world, last)),
   ];
   return {

@@ -1,4 +1,7 @@
-/** Chosen schedules, with the default deadlines. "Restart fault n" is a row of the table in docs/dev/contracts/hub-migration.md. */
+/**
+ * Hand-picked schedules with the default deadlines. "Restart fault n" is a row of the table in
+ * docs/dev/contracts/hub-migration/2-agents.md.
+ */
 import { describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
@@ -24,7 +27,7 @@ const many = (count: number, prefix: string, knobs = {}) =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`${prefix}${index}`, knobs]));
 const credential = (world: World) => world.global.peek('ManagedServiceAccount', 'move', 'hub-b');
 
-/** A party falls silent for good when a step is first ordered. */
+/** Makes a party permanently unresponsive from the first time a step is scheduled. */
 function silentFrom(first: string, silent: Attempt['party']): Faults {
   let isSilent = false;
   return {
@@ -33,8 +36,8 @@ function silentFrom(first: string, silent: Attempt['party']): Faults {
   };
 }
 
-describe('a good migration', () => {
-  it('passes every stage, with nine writes a cluster, and revokes the credential last [M1.5] [M5.5] [M11.1]', async () => {
+describe('a successful migration', () => {
+  it('passes every stage with nine writes per cluster, and revokes the credential last [M1.5] [M5.5] [M11.1]', async () => {
     const world = await createWorld(many(30, 'c'));
     let writes = 0;
     const outcome = await runEpoch(world, {
@@ -57,7 +60,7 @@ describe('a good migration', () => {
     expect(await auditWorld(world, outcome)).toEqual([]);
   });
 
-  it("takes along what is the user's, in as many parcels as it needs [M3.2] [M3.3] [M11.5]", async () => {
+  it('carries over the user\'s settings, in as many parcels as needed [M3.2] [M3.3] [M11.5]', async () => {
     const world = await createWorld({ a: {}, b: {} });
     const note = 'x'.repeat(100_000);
     for (const name of world.names)
@@ -85,7 +88,7 @@ describe('a good migration', () => {
     expect(steps.filter((step) => step === 'collect')).toHaveLength(2);
   });
 
-  it('completes although the first answer of every step is lost (restart faults 3, 4 and 10) [M5.6]', async () => {
+  it('completes when the first response of every step is lost (restart faults 3, 4 and 10) [M5.6]', async () => {
     const world = await createWorld({ a: {} });
     const tried = new Set<string>();
     const outcome = await runEpoch(world, {
@@ -108,7 +111,7 @@ describe('a good migration', () => {
     'awaitProven',
     'probe',
     'removeSource',
-  ])('completes after an outage of an hour that swallows %s [M4.6]', async (swallowed) => {
+  ])('completes after a one-hour outage that interrupts %s [M4.6]', async (swallowed) => {
     const world = await createWorld({ a: { reconnect: '20s' } });
     let backAt: number | undefined;
     const outcome = await runEpoch(world, {
@@ -122,7 +125,7 @@ describe('a good migration', () => {
     expect([outcome.phase, ...(await auditWorld(world, outcome))]).toEqual(['Completed']);
   });
 
-  it('has its own deadlines, and counts an arrival during the last attempt (restart faults 7 and 9) [M1.3] [M4.6]', async () => {
+  it('uses its own deadlines, and counts an arrival during the last attempt (restart faults 7 and 9) [M1.3] [M4.6]', async () => {
     const phaseWith = async (stageTimeout: string) =>
       (
         await runEpoch(await createWorld({ a: { reconnect: '150s' } }), {
@@ -141,7 +144,7 @@ describe('a good migration', () => {
     ],
     [{ featureGates: [{ feature: 'ManagedClusterAutoApproval', mode: 'Disable' }] }],
   ])(
-    'leaves automatic approval as it was, and is not undone by it: %j [M4.5]',
+    'leaves the auto-approval settings unchanged, and completes despite them: %j [M4.5]',
     async (registrationConfiguration) => {
       const world = await createWorld({ a: {} });
       for (const hub of [world.source, world.target])
@@ -155,7 +158,7 @@ describe('a good migration', () => {
 });
 
 describe('Rollbacking', () => {
-  it('brings back three of ten, in the order that leaves each a hub [M1.5] [M5.1] [M5.3] [M7.1]', async () => {
+  it('rolls back three of ten clusters, in an order that always leaves each one a hub [M1.5] [M5.1] [M5.3] [M7.1]', async () => {
     const world = await createWorld({ ...many(7, 'good'), ...many(3, 'bad', LOST) });
     const outcome = await runEpoch(world);
     expect(outcome.phases).toEqual([...FORWARD, 'Rollbacking', 'Cleaning', 'Failed']);
@@ -183,14 +186,14 @@ describe('Rollbacking', () => {
   it('deletes nothing on the source when the target reports only errors (restart fault 8) [M4.1] [M4.3]', async () => {
     const world = await createWorld(many(3, 'c', LOST));
     const outcome = await runEpoch(world, {
-      attempt: ({ step }, work) => (step === 'awaitProven' ? Promise.reject(new Error('trouble')) : work()),
+      attempt: ({ step }, work) => (step === 'awaitProven' ? Promise.reject(new Error('injected error')) : work()),
     });
     expect(outcome.phases).not.toContain('Cleaning');
     expect(resultsOf(outcome)).toEqual(many(3, 'c', 'RolledBack'));
     expect(await auditWorld(world, outcome)).toEqual([]);
   });
 
-  it('never flips a cluster that is not prepared by half time [M3.5] [M4.2]', async () => {
+  it('never flips a cluster that is not prepared by half of the stage timeout [M3.5] [M4.2]', async () => {
     const world = await createWorld({ quick: {}, slow: { prepare: '8m' } });
     const outcome = await runEpoch(world);
     expect(outcome.clusters).toMatchObject({
@@ -201,7 +204,7 @@ describe('Rollbacking', () => {
     expect(await auditWorld(world, outcome)).toEqual([]);
   });
 
-  it('leaves a cluster on the target that arrives between the last look and the refusal [M5.1]', async () => {
+  it('keeps a cluster on the target if it arrives between the last check and the refusal [M5.1]', async () => {
     const world = await createWorld({ a: { apply: 'never' } });
     const outcome = await runEpoch(world, {
       requests:
@@ -218,11 +221,11 @@ describe('Rollbacking', () => {
           return work();
         },
     });
-    expect(outcome.stages.Rollbacking?.message).toContain('1 arrived after all');
+    expect(outcome.stages.Rollbacking?.message).toContain('1 reached the target late');
     expect([resultsOf(outcome), ...(await auditWorld(world, outcome))]).toEqual([{ a: 'Migrated' }]);
   });
 
-  it('keeps the copy of a cluster that is not back, and lets it accept again [M4.4] [M5.2]', async () => {
+  it('keeps the copy of a cluster that has not returned, and makes it accept the cluster again [M4.4] [M5.2]', async () => {
     const world = await createWorld({ a: { ...LOST, return: 'never' } });
     const outcome = await runEpoch(world, { spec: { supportedConfigs: { stageTimeout: '1s' } } });
     expect(outcome.stages.Rollbacking).toMatchObject({
@@ -232,20 +235,20 @@ describe('Rollbacking', () => {
     expect(world.target.peek('ManagedCluster', 'a')?.spec).toMatchObject({ hubAcceptsClient: true });
   });
 
-  it('takes nothing away while the source is silent, and one request finishes all (restart fault 2) [M6.4] [M10.2]', async () => {
+  it('removes nothing while the source is unresponsive, and one request finishes the rest (restart fault 2) [M6.4] [M10.2]', async () => {
     const world = await createWorld({ good: {}, bad: LOST });
     const first = await runEpoch(world, silentFrom('awaitProven', 'source'));
     expect(resultsOf(first)).toEqual({ good: 'CleanupPending', bad: 'RollbackPending' });
     expect(credential(world)).toBeDefined();
     expect(world.target.peek('ManagedCluster', 'bad')?.spec).toMatchObject({ hubAcceptsClient: true });
-    // Even without the earlier results.
+    // The request works even without the earlier results.
     const second = await runEpoch(world, { after: { ...first, clusters: {} } });
     expect([resultsOf(second), ...(await auditWorld(world, second))]).toEqual([
       { good: 'Migrated', bad: 'RolledBack' },
     ]);
   });
 
-  it('brings clusters home although the target is silent [M5.2] [M10.2]', async () => {
+  it('returns clusters to the source even if the target is unresponsive [M5.2] [M10.2]', async () => {
     const world = await createWorld({ a: LOST });
     expect(resultsOf(await runEpoch(world, silentFrom('awaitProven', 'target')))).toEqual({
       a: 'RollbackPending',
@@ -253,7 +256,7 @@ describe('Rollbacking', () => {
     expect(world.oracle()).toEqual({ clusters: { a: 'hub-a' }, violations: {} });
   });
 
-  it("follows when one copy cannot be made, and spares what is somebody else's [M3.4] [M3.5]", async () => {
+  it('runs when one copy cannot be created, and keeps objects that the migration does not own [M3.4] [M3.5]', async () => {
     const world = await createWorld({ a: {}, b: {} });
     world.target.create({ ...HUB_KINDS.namespace, metadata: { name: 'a' } });
     const outcome = await runEpoch(world, {
@@ -280,7 +283,7 @@ describe('Rollbacking', () => {
     ['source', HUB_KINDS.secret, 'multicluster-engine', 'bootstrap-hub-b'],
     ['target', HUB_KINDS.role, undefined, 'global-hub-migration-move-sar'],
   ] as const)(
-    "follows when a stranger's object on the %s has one of our names [M1.6]",
+    'runs when an unrelated object on the %s hub has a name that the migration needs [M1.6]',
     async (party, type, namespace, name) => {
       const world = await createWorld({ a: {} });
       const theirs = world[party].create({ ...type, metadata: { namespace, name } });
@@ -295,7 +298,7 @@ describe('Rollbacking', () => {
   it.each([
     [10_000, 'Done'],
     [MINUTE, 'Error'],
-  ])('a denial of %i ms leaves Initializing %s [M5.6]', async (ms, reason) => {
+  ])('after Forbidden errors for %i ms, Initializing ends with %s [M5.6]', async (ms, reason) => {
     const world = await createWorld({ a: {} });
     const until = world.clock.now() + ms;
     const outcome = await runEpoch(world, {
@@ -312,7 +315,7 @@ describe('Rollbacking', () => {
     ['annotateClusters', 'Initializing'],
     ['applyParcel', 'Deploying'],
     ['flipPrepared', 'Registering'],
-  ] as const)('a cancel before %s ends %s, and all is as before [M6.1]', async (at, stage) => {
+  ] as const)('a cancellation before %s ends %s and restores the original state [M6.1]', async (at, stage) => {
     const world = await createWorld({ a: {} });
     const outcome = await runEpoch(world, { before: (step, { cancel }) => void (step === at && cancel()) });
     expect([outcome.stages[stage]?.reason, ...(await auditWorld(world, outcome))]).toEqual(['Cancelled']);
@@ -320,7 +323,7 @@ describe('Rollbacking', () => {
 });
 
 describe('Cleaning', () => {
-  it('keeps credential and source while a cluster is not secured [M5.4] [M6.4]', async () => {
+  it('keeps the credential and the source\'s objects while a cluster is not secured [M5.4] [M6.4]', async () => {
     const world = await createWorld({ a: { secure: 'never' } });
     const first = await runEpoch(world);
     expect(first).toMatchObject({
@@ -335,7 +338,7 @@ describe('Cleaning', () => {
     expect(await auditWorld(world, await runEpoch(world, { after: first, operation: 'Clean' }))).toEqual([]);
   });
 
-  it("waits for another's finalizer, and names it [M5.5]", async () => {
+  it('waits for another controller\'s finalizer, and names it [M5.5]', async () => {
     const world = await createWorld({ a: {} });
     world.source.edit('ManagedCluster', 'a', { metadata: { finalizers: ['example.com/held'] } });
     expect((await runEpoch(world)).clusters.a).toMatchObject({
@@ -344,7 +347,7 @@ describe('Cleaning', () => {
     });
   });
 
-  it('does not delete by a proof that has grown old [M4.3]', async () => {
+  it('does not delete a cluster based on a stale proof [M4.3]', async () => {
     const world = await createWorld({ a: {} });
     const outcome = await runEpoch(world, {
       async before(step) {
@@ -361,7 +364,7 @@ describe('Cleaning', () => {
   });
 });
 
-it('klusterlets get half the time even when an outage has delayed their flip [M3.5] [M4.6]', async () => {
+it('klusterlets get half of the stage timeout even if an outage delayed their flip [M3.5] [M4.6]', async () => {
   const world = await createWorld({ a: { reconnect: '5m' } });
   expect(
     (
@@ -372,7 +375,7 @@ it('klusterlets get half the time even when an outage has delayed their flip [M3
   ).toBe('Completed');
 });
 
-it('a pending cluster that was deleted on both hubs no longer keeps the credential [M6.4]', async () => {
+it('a pending cluster that was deleted on both hubs no longer blocks revoking the credential [M6.4]', async () => {
   const world = await createWorld({ a: { secure: 'never' } });
   const after = await runEpoch(world);
   expect(after.warnings.map(({ reason }) => reason)).toContain('CredentialKept');
@@ -381,7 +384,7 @@ it('a pending cluster that was deleted on both hubs no longer keeps the credenti
   expect(credential(world)).toBeUndefined();
 });
 
-it('old statements neither delete a secured copy nor open the target again [M4.4] [M8.4]', async () => {
+it('stale statements neither delete a secured copy nor grant access to the target again [M4.4] [M8.4]', async () => {
   const world = await createWorld({ a: {} });
   const now = world.clock.now();
   const { voucher } = await runEpoch(world, silentFrom('releaseCopies', 'target'));
@@ -399,7 +402,7 @@ it('old statements neither delete a secured copy nor open the target again [M4.4
   await expect(ask('prepareTarget', { credential: old })).rejects.toThrow('too old');
 });
 
-it('the tasks of a migration that is over claim and copy nothing when they are sent again [M8.4]', async () => {
+it('replayed tasks of a finished migration claim and copy nothing [M8.4]', async () => {
   const world = await createWorld({ a: LOST });
   const again = new Map<string, () => Promise<unknown>>();
   const outcome: Outcome = await runEpoch(world, {
@@ -410,17 +413,17 @@ it('the tasks of a migration that is over claim and copy nothing when they are s
   });
   await world.clock.drive(world.clock.sleep(15 * MINUTE));
   await expect(again.get('lookUpHolders')?.()).rejects.toThrow(
-    /^the migration is gone, or is not Validating$/,
+    /^the migration no longer exists or is not Validating$/,
   );
   await expect(again.get('claimClusters')?.()).rejects.toThrow('too old');
-  await expect(again.get('applyParcel')?.()).rejects.toThrow('not open for this migration');
+  await expect(again.get('applyParcel')?.()).rejects.toThrow('has not granted access for this migration');
   expect(await auditWorld(world, outcome)).toEqual([]);
 });
 
 describe('an agent', () => {
   const spec = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
 
-  it('takes no forged proof, no step of the other role and no cluster that is not claimed [M8.4]', async () => {
+  it('rejects a forged proof, a step of the other role and an unclaimed cluster [M8.4]', async () => {
     const world = await createWorld({ a: LOST, other: {} });
     const { voucher } = await runEpoch(world, { spec, ...silentFrom('awaitProven', 'source') });
     const ask = (step: string, input: object, by = voucher) =>
@@ -431,27 +434,27 @@ describe('an agent', () => {
       makeStatement('back', ['a'], by),
       makeStatement('proven', ['a'], { ...by, run: { ...by.run, epoch: 2 } }),
     ])
-      await expect(ask('removeSource', { proof })).rejects.toThrow('not signed by its author');
-    await expect(ask('collect', { clusters: ['other'] })).rejects.toThrow('mark of this migration');
+      await expect(ask('removeSource', { proof })).rejects.toThrow('not signed by the expected party');
+    await expect(ask('collect', { clusters: ['other'] })).rejects.toThrow('with this migration\'s mark');
     await expect(
       ask('validateSource', { spec: { ...spec, includedManagedClusters: ['other'] } }),
-    ).rejects.toThrow('not the one in the voucher');
+    ).rejects.toThrow('does not match the signed token');
     await expect(ask('removeAccess', {})).rejects.toThrow('not a step of the source');
     await expect(ask('removeBootstrap', {}, voucherFor(world, spec, 1, 'Preflight'))).rejects.toThrow(
-      'changes nothing',
+      'cannot make changes',
     );
     await expect(ask('hello', {}, voucherFor(world, { ...spec, from: 'hub-c' }))).rejects.toThrow(
       'not for hub',
     );
     await expect(
       perform(world, voucher, { party: 'global', step: 'issueCredential', input: {} }),
-    ).rejects.toThrow(/^the migration is gone, or is not Initializing$/);
+    ).rejects.toThrow(/^the migration no longer exists or is not Initializing$/);
     expect(world.source.peek('ManagedCluster', 'a')?.metadata.annotations?.[MARK]).toBe(
       `${voucher.value.uid}/1/4`,
     );
   });
 
-  it('refuses a flip that wakes up after the restore [M4.7]', async () => {
+  it('rejects a delayed flip that arrives after the restore [M4.7]', async () => {
     const world = await createWorld({ a: {} });
     let late: unknown;
     await runEpoch(world, {
@@ -465,7 +468,7 @@ describe('an agent', () => {
           });
       },
     });
-    expect(late).toMatchObject({ done: [], failed: { a: expect.stringContaining('too late') } });
+    expect(late).toMatchObject({ done: [], failed: { a: expect.stringContaining('is out of date') } });
   });
 });
 
@@ -482,14 +485,14 @@ describe('the simulator', () => {
       (world) => world.source.remove({ ...HUB_KINDS.cluster, name: 'a' }),
     ],
     [
-      'a credential that goes before its cluster is secured',
+      'a credential that is revoked before its cluster is secured',
       'stranded',
       (world) =>
         runEpoch(world).then(() =>
           world.global.remove({ ...HUB_KINDS.managedAccount, namespace: 'hub-b', name: 'move' }),
         ),
     ],
-  ])('notices %s [M12.2]', async (_, violation, harm) => {
+  ])('detects %s [M12.2]', async (_, violation, harm) => {
     const world = await createWorld({ a: { secure: 'never' } });
     await harm(world);
     await world.clock.drive(world.clock.sleep(MINUTE));

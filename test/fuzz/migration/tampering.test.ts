@@ -1,4 +1,4 @@
-/** People change the hubs under a migration, or send its tasks again. */
+/** Users change the hubs during a migration, or replay its tasks. */
 import { describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
@@ -31,7 +31,7 @@ const at = (wanted: string, act: () => unknown): Faults => ({
   before: (step) => Promise.resolve(step === wanted && act()),
 });
 
-/** Does what the cluster's message says to type. */
+/** Runs the command that the cluster's message suggests. */
 function markAsTold(hub: MemoryApi, { clusters }: Outcome): void {
   const command = /kubectl annotate managedcluster a (\S+)=(\S+)$/;
   expect(clusters.a).toMatchObject({ result: 'RollbackPending', message: expect.stringMatching(command) });
@@ -40,14 +40,14 @@ function markAsTold(hub: MemoryApi, { clusters }: Outcome): void {
 }
 
 describe.each([
-  { agents: 'native agents', orderFor: () => ({}), price: [] },
-  // The target lets go before the source takes back (M9.8).
+  { agents: 'native agents', orderFor: () => ({}), expectedViolations: [] },
+  // The target releases the cluster before the source accepts it again (M9.8).
   {
     agents: 'CloudEvents',
     orderFor: (world: World) => createBroker(world, {}),
-    price: [expect.stringContaining('stranded')],
+    expectedViolations: [expect.stringContaining('stranded')],
   },
-])('with $agents, a flipped cluster', ({ orderFor, price }) => {
+])('with $agents, a flipped cluster', ({ orderFor, expectedViolations }) => {
   async function spoiled(spoil: (world: World) => void) {
     const world = await createWorld({ a: LOST });
     const order = orderFor(world);
@@ -56,15 +56,15 @@ describe.each([
     return { world, first, again: () => runEpoch(world, { ...order, after: first }) };
   }
 
-  it('comes back although its note is removed [M4.5]', async () => {
+  it('is rolled back even if the annotation with its previous state is removed [M4.5]', async () => {
     const { world, first } = await spoiled(({ source }) => annotate(source, CLUSTER_ANNOTATIONS.before));
-    expect(await auditWorld(world, first)).toEqual(price);
+    expect(await auditWorld(world, first)).toEqual(expectedViolations);
   });
 
-  it('whose mark is removed comes back by the command in its message [M4.7] [M6.4]', async () => {
+  it('whose mark is removed is rolled back after the command in its message is run [M4.7] [M6.4]', async () => {
     const { world, first, again } = await spoiled(({ source }) => annotate(source, MARK));
     markAsTold(world.source, first);
-    expect(await auditWorld(world, await again())).toEqual(price);
+    expect(await auditWorld(world, await again())).toEqual(expectedViolations);
   });
 
   it('that is on the target without a mark keeps the token, and can be adopted [M4.7] [M5.4]', async () => {
@@ -79,7 +79,7 @@ describe.each([
   });
 });
 
-it('a source that refuses again does not state that it accepts [M4.5]', async () => {
+it('a source that refuses the cluster again does not report that it accepts it [M4.5]', async () => {
   const world = await createWorld({ a: LOST });
   const { clusters } = await runEpoch(world, {
     async attempt({ step }, work) {
@@ -88,14 +88,14 @@ it('a source that refuses again does not state that it accepts [M4.5]', async ()
       return work();
     },
   });
-  expect(clusters.a?.message).toContain('hub-a refuses it; there run: kubectl patch');
+  expect(clusters.a?.message).toContain('hub-a does not accept it; on that hub run: kubectl patch');
   expect(world.oracle().violations).toEqual({});
 });
 
 it.each<[string, (world: World) => unknown]>([
   ['Migrated', (world) => world.setKnobs('a', {})],
   ['Deleted', (world) => world.target.remove(CLUSTER)],
-])('a flipped cluster that is deleted on the source can end %s [M6.4]', async (result, act) => {
+])('a flipped cluster that is deleted on the source can end as %s [M6.4]', async (result, act) => {
   const world = await createWorld({ a: LOST });
   const after = await runEpoch(
     world,
@@ -109,14 +109,14 @@ it.each<[string, (world: World) => unknown]>([
 });
 
 it.each<[string, (target: MemoryApi) => unknown]>([
-  ['is gone', (target) => target.remove(CLUSTER)],
+  ['no longer exists', (target) => target.remove(CLUSTER)],
   [
     'is being deleted',
     (target) =>
       target.edit('ManagedCluster', 'a', { metadata: { finalizers: ['held'], deletionTimestamp: 'now' } }),
   ],
   [
-    'refuses',
+    'does not accept it',
     (target) =>
       target.edit('ManagedCluster', 'a', {
         ...REFUSING,
@@ -131,7 +131,7 @@ it.each<[string, (target: MemoryApi) => unknown]>([
 });
 
 it.each([{}, { available: 'never' }, { apply: 'never' }])(
-  'old words of the source do not delete the copy of a connected cluster: %j [M4.4] [M8.4]',
+  'stale statements from the source do not delete the copy of a connected cluster: %j [M4.4] [M8.4]',
   async (knobs) => {
     const world = await createWorld({ a: { ...knobs, secure: 'never', notice: '20s' } });
     const voucher = voucherFor(world, SPEC);
@@ -187,7 +187,7 @@ it.each<[Attempt['party'], string, string | undefined]>([
   },
 );
 
-it('a Secret that is taken over just before its deletion stays [M1.6]', async () => {
+it('does not delete a Secret that another migration takes over just before the deletion [M1.6]', async () => {
   const world = await createWorld({ a: {} });
   const metadata = { namespace: 'multicluster-engine', name: 'bootstrap-hub-b' };
   world.source.create({ ...HUB_KINDS.secret, metadata: { ...metadata, annotations: { [MARK]: 'earlier' } } });

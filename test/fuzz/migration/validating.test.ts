@@ -43,8 +43,8 @@ it.each<[string, string, Spoil]>([
       void world.global.remove({ ...HUB_KINDS.addon, namespace: 'hub-b', name: 'managed-serviceaccount' }),
   ],
   ['HubClusterInvalid', 'no trusted key', hub(annotations(HUB_ANNOTATIONS.key, ''))],
-  ['HubClusterInvalid', 'another key', hub(annotations(HUB_ANNOTATIONS.key, IDENTITIES.source.publicKey))],
-  ['HubClusterInvalid', 'both need the same', hub(annotations(HUB_ANNOTATIONS.transport, 'kafka'))],
+  ['HubClusterInvalid', 'is not the trusted key', hub(annotations(HUB_ANNOTATIONS.key, IDENTITIES.source.publicKey))],
+  ['HubClusterInvalid', 'both must use the same transport', hub(annotations(HUB_ANNOTATIONS.transport, 'kafka'))],
   ['HubClusterInvalid', 'allowed: native', hub(annotations(HUB_ANNOTATIONS.transport, 'mail'))],
   [
     'HubClusterInvalid',
@@ -63,7 +63,7 @@ it.each<[string, string, Spoil]>([
         party === 'target' ? Promise.reject(new Error('connection refused')) : work(),
     }),
   ],
-  ['ClusterNotFound', 'there is no Placement', () => BY_PLACEMENT],
+  ['ClusterNotFound', '/east on hub-a not found', () => BY_PLACEMENT],
   ['ClusterNotFound', 'selects no cluster', (world) => place(world, [])],
   ['ClusterNotFound', 'cluster x: ', () => ({ spec: { includedManagedClusters: ['b', 'x'] } })],
   ['ClusterConflict', 'already has a ManagedCluster', onTarget('a', true)],
@@ -87,11 +87,11 @@ it.each<[string, string, Spoil]>([
   ['ClusterValidateFailed', 'global/earlier has claimed', (world) => claim(world, 'Deploying')],
   [
     'ClusterValidateFailed',
-    'uid other has claimed',
+    'UID other has claimed',
     (world) => ({ before: (step) => void (step === 'claimClusters' && claim(world)) }),
   ],
 ])(
-  'Validating ends %s with "%s", and leaves nothing (restart faults 12 and 13) [M1.4] [M3.2] [M3.7] [M8.2] [M8.5]',
+  'Validating ends with reason %s and "%s", and leaves nothing behind (restart faults 12 and 13) [M1.4] [M3.2] [M3.7] [M8.2] [M8.5]',
   async (reason, text, spoil) => {
     const world = await createWorld({ a: {}, b: {} });
     const outcome = await runEpoch(world, spoil(world) ?? {});
@@ -101,7 +101,7 @@ it.each<[string, string, Spoil]>([
   },
 );
 
-it('all problems are counted, and the gravest gives the reason [M3.1]', async () => {
+it('counts all problems, and takes the reason from the most severe one [M3.1]', async () => {
   const world = await createWorld({ a: {} });
   onTarget('a', true)(world);
   const { stages, clusters } = await runEpoch(world, { spec: { includedManagedClusters: [...'abcdefg'] } });
@@ -119,7 +119,7 @@ it("a Placement's clusters are checked on the target too (restart fault 11) [M3.
 });
 
 it.each([undefined, 'Failed'])(
-  'the claim of a migration that is gone or finished (%s) is taken over [M2.5]',
+  'takes over the claim of a migration that is deleted or finished (%s) [M2.5]',
   async (phase) => {
     const world = await createWorld({ a: {}, b: {} });
     claim(world, phase);
@@ -127,7 +127,7 @@ it.each([undefined, 'Failed'])(
   },
 );
 
-it("another migration's claim is named before the refusal that it explains [M2.5]", async () => {
+it('reports another migration\'s claim rather than the refusal that it causes [M2.5]', async () => {
   const world = await createWorld({ a: {} });
   claim(world, 'Registering');
   cluster({ spec: { hubAcceptsClient: false } })(world);

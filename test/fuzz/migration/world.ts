@@ -1,4 +1,4 @@
-/** Three API servers in memory, with the simulator's own rules on them and the agents' view of them. */
+/** Three in-memory API servers, with the hub simulator's controllers and the agents' view of the hubs. */
 import { deriveHubIdentity, encryptForHub, type Encrypt } from '../../../api/migration/hub-key.js';
 import { HUB_ANNOTATIONS } from '../../../api/migration/names.js';
 import { Refused } from '../../../api/migration/voucher.js';
@@ -40,7 +40,7 @@ function simulated(name: string, api: MemoryApi): SimulatedHub {
 }
 
 /**
- * @param clusters those of the source, with their knobs
+ * @param clusters the clusters on the source, with their delay settings
  * @param lagMs how long controllers and klusterlets take to notice a change
  */
 export async function createWorld(clusters: Record<string, Knobs>, lagMs = () => 100) {

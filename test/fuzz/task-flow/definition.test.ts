@@ -6,7 +6,7 @@ import { each, flow, task, thing, wait } from './thing.js';
 const done = wait('done', { until: () => true });
 const named = wait<{ names: string[] }>('named', { until: (c) => c.plan.names.length > 0 });
 
-test('[F1.1] the compiler refuses a plan that lacks what a task reads, and an effect in a look', () => {
+test('[F1.1] the compiler rejects a plan that lacks a field that a task reads, and an effect in a wait', () => {
   // @ts-expect-error there is no plan
   flow('a', { on: 'new', tasks: [named] });
   // @ts-expect-error the plan has no names
@@ -18,9 +18,9 @@ test('[F1.1] the compiler refuses a plan that lacks what a task reads, and an ef
   ).toHaveLength(2);
 });
 
-test('[F1.1] [F1.2] one error names all that is wrong with a definition', () => {
+test('[F1.1] [F1.2] one error lists all problems of a definition', () => {
   const flows = [
-    // @ts-expect-error a name is no task
+    // @ts-expect-error a string is not a task
     flow('one', { on: 'new', tasks: ['unknown'] }),
     // @ts-expect-error there is no such status
     flow('two', { on: 'new', to: 'nowhere', tasks: [done] }),
@@ -40,18 +40,18 @@ test('[F1.1] [F1.2] one error names all that is wrong with a definition', () => 
   for (const problem of [
     'tasks[0] is "unknown"',
     'to is "nowhere"',
-    'flow "three!": a name has',
+    'flow "three!": a name must be',
     'task "done" is defined twice',
     'all but the last need "when"',
     '"running" has a flow',
-    '"deleting" leads nowhere',
+    '"deleting" is a dead end',
     'parallel is 33',
-    '"0s" is no duration',
+    '"0s" is not a duration',
   ])
     expect(define).toThrow(problem);
 });
 
-test('[F3.8] a lane that is full turns calls away, and other lanes do not notice (ob-operator 37, 325, 326)', async () => {
+test('[F3.8] a peer whose concurrency slots are full rejects calls without affecting other peers (ob-operator 37, 325, 326)', async () => {
   const lanes = createLanes();
   let release = (): void => undefined;
   const gate = new Promise<void>((resolve) => (release = resolve));
@@ -63,7 +63,7 @@ test('[F3.8] a lane that is full turns calls away, and other lanes do not notice
   expect(await tryIn('dead')).toBe('done');
 });
 
-test('the example operator has at most 150 lines, and the manual quotes it as it is', () => {
+test('the example operator has at most 150 lines, and the manual quotes it verbatim', () => {
   const code = ['operator.ts', 'main.ts']
     .map((name) => readFileSync(`examples/cache-operator/${name}`, 'utf8'))
     .join('');

@@ -1,4 +1,4 @@
-/** Generated definitions under any order of answers, losses, failures and verbs. */
+/** Generated definitions under any order of results, lost messages, failures and rescue verbs. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { failed, pending, transient, unreachable } from 'drover/operator';
@@ -15,7 +15,7 @@ const OUTCOMES = {
 };
 
 const shapes = fc.record({
-  /** For each task: how many items it has; 0 for a plain one. */
+  /** The number of items of each task, or 0 for a plain task. */
   widths: fc.array(fc.nat(3), { minLength: 1, maxLength: 4 }),
   parallel: fc.integer({ min: 1, max: 3 }),
   onFailure: fc.constantFrom(
@@ -52,7 +52,7 @@ const happenings = fc.oneof(
   },
 );
 
-/** A definition whose tasks record what no entity may do. */
+/** Builds a definition whose tasks record violations of the workflow's invariants. */
 function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbitrary<infer T> ? T : never) {
   const world = {
     outcome: 'done' as keyof typeof OUTCOMES,
@@ -67,7 +67,7 @@ function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbi
     keys.set(effect, used);
     if (used.size > 1 + world.failures + rig.answers.length)
       world.wrong.push(`${effect} has a new key without a failure or a rescue`);
-    if (rig.object.status?.status !== c.status) world.wrong.push(`${effect} runs before its status is shown`);
+    if (rig.object.status?.status !== c.status) world.wrong.push(`${effect} runs before its status is written`);
     if (rig.standing.blocked !== undefined) world.wrong.push(`${effect} runs during a pause`);
     if (world.outcome === 'done') world.done.add(effect);
     if (world.outcome === 'failed') world.failures += 1;
@@ -87,7 +87,7 @@ function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbi
   return { rig, world, isComplete };
 }
 
-test('[F3.3] [F5.3] [F5.4] no flow is called done that is not, keys change only for a reason, and some verb leaves every state (ob-operator 66, 95, 97)', async () => {
+test('[F3.3] [F5.3] [F5.4] no incomplete flow is reported as done, keys change only after a failure or rescue, and a verb can recover from every state (ob-operator 66, 95, 97)', async () => {
   const property = fc.asyncProperty(
     shapes,
     fc.array(happenings, { maxLength: 120, size: 'max' }),
