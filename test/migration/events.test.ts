@@ -1,4 +1,7 @@
-/** Migrations through the gateway, over real HTTP and a real Kafka. Lost and repeated events are in test/fuzz/migration. */
+/**
+ * Migrations through the gateway, over real HTTP and a real Kafka. Lost and duplicate events are tested in
+ * test/fuzz/migration.
+ */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,7 +33,7 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
   }, 600_000);
   afterAll(() => stand.close());
 
-  it('clusters move over HTTP, and no kubeconfig is in the history [M9.1] [M9.2] [M9.3]', async () => {
+  it('migrates clusters over HTTP, with no kubeconfig in the workflow history [M9.1] [M9.2] [M9.3]', async () => {
     const migration = await stand.migrate(await stand.clusters(3));
     expect((await migration.ended()).status?.phase).toBe('Completed');
     expect(await migration.audit()).toEqual([]);
@@ -41,7 +44,7 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
     expect(history).not.toMatch(/eyJhcGlWZXJzaW9u|eyJhbGci/);
   });
 
-  it('reports with wrong types do not stop a run [M11.6]', async () => {
+  it('reports with fields of the wrong type do not stop a run [M11.6]', async () => {
     const [cluster] = await stand.clusters(1, { reconnect: 'never' });
     const migration = await stand.migrate([cluster]);
     await stand.flipped(cluster);
@@ -63,7 +66,7 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
   describe('over Kafka', () => {
     beforeAll(() => stand.revive(KAFKA).then(() => undefined), 600_000);
 
-    it('one cluster moves and one comes back, although gateway and agents are killed [M9.2] [M9.8]', async () => {
+    it('migrates one cluster and rolls back another when the gateway and agents are killed [M9.2] [M9.8]', async () => {
       const [[good], [bad]] = await Promise.all([
         stand.clusters(1),
         stand.clusters(1, { reconnect: 'never' }),
@@ -79,12 +82,12 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
         ResourceRolledBack: 'ResourceRolledBack',
         ResourceCleaned: 'ResourceCleaned',
       });
-      // The price of this protocol: the target lets go before the source takes back.
+      // A known limitation of this protocol: the target releases the cluster before the source accepts it again.
       expect(await migration.audit()).toEqual([expect.stringMatching(`^${bad} .RolledBack.: stranded`)]);
       await record(stand.temporal, await migration.workflowId(), 'events');
     });
 
-    it("a migration completes after the broker was away for longer than the stage's time [M4.6]", async () => {
+    it('a migration completes after the broker is unavailable for longer than the stage timeout [M4.6]', async () => {
       const [cluster] = await stand.clusters(1, { reconnect: 'never' });
       const migration = await stand.migrate([cluster], { supportedConfigs: { stageTimeout: '10s' } });
       await isOn(cluster, null);
@@ -96,7 +99,7 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
       expect(await migration.audit()).toEqual([]);
     });
 
-    it("chunks in snappy are read, and a report on another hub's topic is dropped and counted [M9.1] [M9.2]", async () => {
+    it('reads snappy-compressed chunks, and drops and counts a report on another hub\'s topic [M9.1] [M9.2]', async () => {
       const { kafka, gateway } = (await ports()) ?? {};
       const { data, ...attributes } = encodeMessage(
         {
@@ -120,7 +123,7 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
       const text = JSON.stringify(data);
       const whole = { id: fresh('event'), extsize: text.length };
       const messages = [
-        part('no JSON', { id: 'other' }),
+        part('not JSON', { id: 'other' }),
         part(text.slice(0, 9), { ...whole, extoffset: 9 }),
         part(text.slice(9), { ...whole, extoffset: text.length }),
       ];

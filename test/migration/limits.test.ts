@@ -1,4 +1,7 @@
-/** Migrations at their time limits, which are short here. Bridge and worker begin with only the rights that an installation gives them. */
+/**
+ * Migrations that reach their time limits, which are shortened here. The bridge and the worker start with only the
+ * permissions that an installation grants.
+ */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +25,7 @@ describe('with short limits', { tags: ['nightly'] }, () => {
   }, 600_000);
   afterAll(() => stand.close());
 
-  it('a deleted migration goes in time, whether it waits or cannot finish its rollback [M6.2]', async () => {
+  it('a deleted migration is removed in time, whether it is queued or cannot finish its rollback [M6.2]', async () => {
     const [cluster] = await stand.clusters(1, { reconnect: 'never', return: 'never' });
     const migration = await stand.migrate([cluster]);
     await stand.flipped(cluster);
@@ -38,7 +41,7 @@ describe('with short limits', { tags: ['nightly'] }, () => {
     expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
   });
 
-  it('a cluster that is secured too late is cleaned on request [M6.4] [M1.8]', async () => {
+  it('a cluster that is secured too late is cleaned up on request [M6.4] [M1.8]', async () => {
     const [cluster] = await stand.clusters(1, { secure: 'never' });
     const migration = await stand.migrate([cluster], SHORT);
     await migration.ended();
@@ -50,7 +53,7 @@ describe('with short limits', { tags: ['nightly'] }, () => {
     expect(await migration.audit()).toEqual([]);
   });
 
-  it("a migration completes after Temporal was away for longer than the stage's time [M4.6]", async () => {
+  it('a migration completes after Temporal is unavailable for longer than the stage timeout [M4.6]', async () => {
     const [cluster] = await stand.clusters(1, { reconnect: 'never' });
     const migration = await stand.migrate([cluster], SHORT);
     await stand.flipped(cluster);
@@ -62,7 +65,7 @@ describe('with short limits', { tags: ['nightly'] }, () => {
     expect(await migration.audit()).toEqual([]);
   });
 
-  it('a definition that is installed already stays [M1.1]', async () => {
+  it('leaves an already installed CRD unchanged [M1.1]', async () => {
     const key = {
       apiVersion: 'apiextensions.k8s.io/v1',
       kind: 'CustomResourceDefinition',

@@ -1,6 +1,7 @@
 /**
- * Migrations with native agents, on real API servers and a real Temporal. Clusters are held by knobs and migrations ended by
- * cancels, so nothing here depends on speed. Deadlines are tested in test/fuzz/migration, under a clock of its own.
+ * Migrations with native agents, on real API servers and a real Temporal. Delay settings hold the clusters and
+ * cancellations end the migrations, so nothing here depends on timing. Deadlines are tested in test/fuzz/migration,
+ * with a virtual clock.
  */
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -42,8 +43,8 @@ async function held(metadata = {}): Promise<{ cluster: string; migration: Handle
   return { cluster, migration };
 }
 
-describe('moving', () => {
-  it('moves clusters, leaves nothing behind and shows no secret [M1.1] [M1.6] [M4.8] [M7.1] [M8.1] [M8.3] [M11.1] [M11.3] [M11.6]', async () => {
+describe('migrating clusters', () => {
+  it('migrates clusters, leaves nothing behind and leaks no secret [M1.1] [M1.6] [M4.8] [M7.1] [M8.1] [M8.3] [M11.1] [M11.3] [M11.6]', async () => {
     const clusters = await stand.clusters(2, { reconnect: 'never' });
     const canary = fresh('canary');
     const key = { ...HUB_KINDS.cluster, name: clusters[0] };
@@ -114,7 +115,7 @@ describe('moving', () => {
     await migration.event('RequestIgnored');
   });
 
-  it('keeps the seven of ten that have arrived, and brings three back [M1.7] [M3.6] [M5.3] [M6.1] [M7.2]', async () => {
+  it('keeps the seven of ten clusters that arrived, and rolls back the other three [M1.7] [M3.6] [M5.3] [M6.1] [M7.2]', async () => {
     const [good, bad] = await Promise.all([stand.clusters(7), stand.clusters(3, { reconnect: 'never' })]);
     const migration = await stand.migrate([...good, ...bad]);
     await migration.says('ClusterRegistered', '7 of 10 clusters registered');
@@ -143,7 +144,7 @@ describe('moving', () => {
   });
 
   it(
-    'goes on when bridge, worker and both agents are killed (restart fault 1) [M10.1] [M11.4]',
+    'continues after the bridge, the worker and both agents are killed (restart fault 1) [M10.1] [M11.4]',
     NIGHTLY,
     async () => {
       const { cluster, migration } = await held();
@@ -159,11 +160,11 @@ describe('moving', () => {
     },
   );
 
-  it('names the agent that takes no task [M8.2]', NIGHTLY, async () => {
+  it('names the agent that is not picking up tasks [M8.2]', NIGHTLY, async () => {
     const clusters = await stand.clusters(1);
     await stand.kill('hubAgent', 'hub-b');
     const migration = await stand.migrate(clusters);
-    const waiting = await migration.says('Progressing', 'has taken no task');
+    const waiting = await migration.says('Progressing', 'has not picked up a task');
     await stand.revive();
     expect(conditionOf(waiting, 'Progressing')).toMatchObject({
       reason: 'AgentUnreachable',
@@ -174,7 +175,7 @@ describe('moving', () => {
 });
 
 describe('the queue', () => {
-  it('runs pairs side by side, and moves on after a failed, a cancelled and a deleted one (restart fault 6) [M2.1] [M2.3] [M2.4] [M6.2]', async () => {
+  it('runs different hub pairs concurrently, and advances past a failed, a canceled and a deleted migration (restart fault 6) [M2.1] [M2.3] [M2.4] [M6.2]', async () => {
     const { cluster, migration: first } = await held();
     const failing = await stand.migrate(['missing'], {}, { name: fresh('a') });
     const cancelled = await stand.migrate([cluster], {}, { name: fresh('b') });
@@ -202,7 +203,7 @@ describe('the queue', () => {
     expect([...(await last.audit()), ...(await opposite.audit())]).toEqual([]);
   });
 
-  it('moves on after a terminated one, which a request rolls back later [M1.2] [M2.5] [M6.4] [M6.5]', async () => {
+  it('advances past a terminated migration, which a later request rolls back [M1.2] [M2.5] [M6.4] [M6.5]', async () => {
     const { cluster, migration } = await held();
     await migration.says('ClusterRegistered', '0 of 1');
     await migration.request('rollback');
@@ -226,7 +227,7 @@ describe('the queue', () => {
     await record(stand.temporal, await migration.workflowId(), 'requested-rollback');
   });
 
-  it('begins nothing while the manager of Global Hub has replicas, and fails what that has begun [M2.6]', async () => {
+  it('starts nothing while the Global Hub manager has replicas, and fails a migration that the manager started [M2.6]', async () => {
     const labels = { app: 'manager' };
     const manager = {
       apiVersion: 'apps/v1',
@@ -298,7 +299,7 @@ describe('deletion', NIGHTLY, () => {
     expect(await migration.audit({ [cluster]: { result } })).toEqual([]);
   });
 
-  it('by force lets the run roll back without its object [M6.2]', async () => {
+  it('by force lets the run roll back after its object is removed [M6.2]', async () => {
     const { cluster, migration } = await held({ annotations: { [ANNOTATIONS.forceDelete]: 'true' } });
     await stand.global.delete(migration.key);
     await migration.gone();
@@ -307,7 +308,7 @@ describe('deletion', NIGHTLY, () => {
     expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
   });
 
-  it('with its namespace rolls back, and lets the namespace go [M6.2]', async () => {
+  it('of the namespace rolls the migration back, then lets the namespace terminate [M6.2]', async () => {
     const namespace = { ...HUB_KINDS.namespace, name: DOOMED };
     await stand.global.create({ ...HUB_KINDS.namespace, metadata: { name: DOOMED } });
     const { cluster, migration } = await held({ namespace: DOOMED });
@@ -321,7 +322,7 @@ describe('deletion', NIGHTLY, () => {
 });
 
 describe('bad input', () => {
-  it('is refused by the definition, or else fails without a run [M1.1] [M1.3] [M2.3]', async () => {
+  it('is rejected by the CRD, or otherwise fails without a run [M1.1] [M1.3] [M2.3]', async () => {
     const namespace = UNADMITTED;
     await expect(stand.migrate(undefined, {}, { namespace })).rejects.toThrow('exactly one of');
     await expect(
@@ -333,13 +334,13 @@ describe('bad input', () => {
       data: { mine: 'yes' },
     });
     const cases = {
-      'spec.to: "hub-a" is also spec.from': await stand.migrate(['a'], { to: 'hub-a' }, { namespace }),
+      'spec.to: "hub-a" is the same as spec.from': await stand.migrate(['a'], { to: 'hub-a' }, { namespace }),
       RestoredCopy: await stand.migrate(
         ['a'],
         {},
         { namespace, annotations: { [ANNOTATIONS.stamp]: 'another' } },
       ),
-      'belongs to somebody else': await stand.migrate(['a'], {}, { namespace, name: 'taken' }),
+      'the results need that name': await stand.migrate(['a'], {}, { namespace, name: 'taken' }),
     };
     for (const [text, migration] of Object.entries(cases)) {
       const ended = await migration.ended();
@@ -349,10 +350,10 @@ describe('bad input', () => {
       });
       expect(conditionOf(ended, 'RunRecorded')).toBeUndefined();
     }
-    expect(await cases['belongs to somebody else'].data()).toEqual({ mine: 'yes' });
+    expect(await cases['the results need that name'].data()).toEqual({ mine: 'yes' });
   });
 
-  it('in a record is put right where no admission refuses it [M1.2]', async () => {
+  it('in the run\'s annotations is reverted if no admission webhook rejects it [M1.2]', async () => {
     const migration = await stand.migrate(['a'], { to: 'nowhere' }, { namespace: UNADMITTED });
     const { metadata } = await migration.ended();
     await migration.annotate({ [MIGRATION_ANNOTATIONS.runId]: 'edited', [ANNOTATIONS.stamp]: 'edited' });
@@ -363,8 +364,8 @@ describe('bad input', () => {
     expect(restored.metadata.annotations).toEqual(metadata.annotations);
   });
 
-  // Admission fails open after seconds, which a crowded machine can take.
-  it('is refused at admission, which also says who asked [M1.2] [M1.3] [M1.8]', NIGHTLY, async () => {
+  // Admission fails open after a few seconds, which a busy machine can exceed.
+  it('is rejected by the admission webhook, which also records the requester [M1.2] [M1.3] [M1.8]', NIGHTLY, async () => {
     await expect(stand.migrate(['a'], { supportedConfigs: { stageTimeout: '25h' } })).rejects.toThrow(
       'stageTimeout',
     );
@@ -375,10 +376,10 @@ describe('bad input', () => {
     );
     await expect(
       stand.global.patch(migration.key, { spec: { to: 'hub-c' } }, { kind: 'merge' }),
-    ).rejects.toThrow('cannot change');
+    ).rejects.toThrow('spec: cannot be changed');
   });
 
-  it('is found by a preflight, which claims nothing [M3.2] [M7.2]', async () => {
+  it('is detected by a preflight check, which claims no cluster [M3.2] [M7.2]', async () => {
     const [name, other = ''] = await stand.clusters(2);
     const source = stand.hub('hub-a');
     const hive = { apiVersion: 'hive.openshift.io/v1', kind: 'ClusterDeployment' };
@@ -403,8 +404,8 @@ describe('bad input', () => {
   });
 });
 
-describe('somebody who reaches only Temporal', () => {
-  it('moves nothing with a stolen or altered voucher, or with none [M8.4]', async () => {
+describe('an attacker with access only to Temporal', () => {
+  it('cannot move a cluster with a stolen, altered or unsigned token [M8.4]', async () => {
     const { cluster, migration } = await held();
     const workflowId = await migration.workflowId();
     const { runId, taskQueue } = await stand.temporal.workflow.getHandle(workflowId).describe();
@@ -421,7 +422,7 @@ describe('somebody who reaches only Temporal', () => {
       const args = [{ voucher: forged, times, batch: { kind: 'withdraw', number: 1, clusters: [cluster] } }];
       expect(
         await stand.temporal.workflow.execute('migrationBatch', { workflowId: id, taskQueue, args }),
-      ).toMatchObject({ done: [], failures: { [cluster]: { message: expect.stringContaining('voucher') } } });
+      ).toMatchObject({ done: [], failures: { [cluster]: { message: expect.stringMatching(/signed token|token signed/) } } });
     }
     expect(await stand.hub('hub-a').get({ ...HUB_KINDS.cluster, name: cluster })).toMatchObject({
       spec: { hubAcceptsClient: false },
@@ -430,7 +431,7 @@ describe('somebody who reaches only Temporal', () => {
     expect((await migration.ended()).status?.phase).toBe('Completed');
   });
 
-  it('cannot answer for an agent with another key [M8.2] [M8.4]', NIGHTLY, async () => {
+  it('cannot impersonate an agent with a different key [M8.2] [M8.4]', NIGHTLY, async () => {
     const [a, b] = await Promise.all(
       stand.names.map(async (name) => linkOf(await stand.global.get({ ...HUB_KINDS.cluster, name })).key),
     );
@@ -439,7 +440,7 @@ describe('somebody who reaches only Temporal', () => {
     await drover(`migration agents trust hub-b --key=${b} --yes`);
     expect(conditionOf(ended, 'ResourceValidated')).toMatchObject({
       reason: 'HubClusterInvalid',
-      message: expect.stringContaining('another key'),
+      message: expect.stringContaining('is not the trusted key'),
     });
   });
 });

@@ -1,4 +1,4 @@
-/** What people can spoil on the global hub and in Temporal. What they can spoil on the hubs is in test/fuzz/migration. */
+/** Tampering on the global hub and in Temporal. Tampering on the managed hubs is tested in test/fuzz/migration. */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ describe('a migration', { tags: ['nightly'] }, () => {
   }, 600_000);
   afterAll(() => stand.close());
 
-  it('completes although its conditions are erased [M1.2] [M2.6]', async () => {
+  it('completes even if its conditions are erased [M1.2] [M2.6]', async () => {
     const { cluster, migration } = await registering();
     await eraseConditions(migration);
     await stand.setKnobs([cluster], { reconnect: '0s' });
@@ -39,7 +39,7 @@ describe('a migration', { tags: ['nightly'] }, () => {
     expect(await migration.audit()).toEqual([]);
   });
 
-  it('takes a request although its conditions are erased [M1.2] [M6.4]', async () => {
+  it('accepts a request even if its conditions are erased [M1.2] [M6.4]', async () => {
     const { migration, run } = await registering();
     await run.terminate();
     await migration.ended();
@@ -49,7 +49,7 @@ describe('a migration', { tags: ['nightly'] }, () => {
     expect(await migration.audit()).toEqual([]);
   });
 
-  it('ends despite malformed signals, and is explained [M7.2] [M11.6]', async () => {
+  it('ends despite malformed signals, and can still be explained [M7.2] [M11.6]', async () => {
     const { cluster, migration, run } = await registering();
     for (const signal of ['batchProgress', 'hubReport', 'cancel'])
       await Promise.all(MALFORMED.map((argument) => run.signal(signal, argument)));
@@ -59,7 +59,7 @@ describe('a migration', { tags: ['nightly'] }, () => {
     expect(out).toContain(`Safely back on the source: ${cluster}`);
   });
 
-  it('with a damaged ConfigMap shows an error, and no empty table [M1.7] [M7.2]', async () => {
+  it('with a damaged ConfigMap shows an error instead of an empty table [M1.7] [M7.2]', async () => {
     const migration = await stand.migrate(['missing']);
     await migration.ended();
     await stand.global.patch(

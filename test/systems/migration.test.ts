@@ -1,4 +1,4 @@
-/** Hub migration from end to end, on real hubs with simulated clusters. `audit` compares both hubs with the simulator. */
+/** End-to-end hub migration, on real hubs with simulated clusters. `audit` compares both hubs with the simulator. */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ it('a migration moves a cluster to the other hub [M1.1]', async () => {
   expect(await migration.audit()).toEqual([]);
 });
 
-it('a migration continues after bridge and worker are killed while its cluster is between the hubs [M10.1]', async () => {
+it('a migration continues after the bridge and the worker are killed while its cluster is between the hubs [M10.1]', async () => {
   const [cluster] = await stand.clusters(1, { reconnect: 'never' });
   const migration = await stand.migrate([cluster]);
   await stand.flipped(cluster);

@@ -1,4 +1,4 @@
-/** The task-flow kit from end to end, through the OceanBase operator and its simulated database. */
+/** End-to-end tests of the task-flow kit, using the OceanBase operator and its simulated database. */
 import { beforeAll, expect, it } from 'vitest';
 import { oceanbaseOperator } from '../../local/operator.js';
 import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';

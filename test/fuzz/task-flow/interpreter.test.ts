@@ -7,7 +7,7 @@ import { DELETED, each, PAUSED, task, thing, wait } from './thing.js';
 const HOUR = 3_600_000;
 const NO = failed('No', 'it does not work');
 
-/** Tasks a, b and c; b answers `outcome`, or throws it. */
+/** Tasks a, b and c. Task b returns `outcome`, or throws it if it is an error. */
 function abc(outcome: unknown, onFailure?: FailureRule<'failed' | 'running'>) {
   const script = { outcome, calls: [] as string[], plans: 0 };
   const step = (name: string) =>
@@ -28,7 +28,7 @@ function abc(outcome: unknown, onFailure?: FailureRule<'failed' | 'running'>) {
 }
 
 describe('failures', () => {
-  test('[F2.2] [F4.1] [F4.2] [F4.4] a start-over keeps status, plan and count, up to the archive (ob-operator 94)', async () => {
+  test('[F2.2] [F4.1] [F4.2] [F4.4] starting over keeps the status, plan and retry count until the flow is archived (ob-operator 94)', async () => {
     const { rig, script } = abc(NO, { maxRetry: 2, failureStatus: 'running' });
     await rig.run(2900);
     expect(script.calls.join()).toBe('a0,b0,a1,b1');
@@ -42,7 +42,7 @@ describe('failures', () => {
     expect(rig.object.status).not.toHaveProperty('operationContext');
   });
 
-  test('[F2.2] [F4.1] a new generation ends the back-off and draws the plan again', async () => {
+  test('[F2.2] [F4.1] a new generation ends the backoff and recomputes the plan', async () => {
     const { rig, script } = abc(NO);
     await rig.run(HOUR);
     script.outcome = undefined;
@@ -59,7 +59,7 @@ describe('failures', () => {
     expect(rig.events.at(-1)).toMatch(/DeadlineExceeded.*busy/);
   });
 
-  test('[F3.6] [F5.5] [F6.1] the deadline stands still while the peer is silent and while the object is paused', async () => {
+  test('[F3.6] [F5.5] [F6.1] the deadline is suspended while the peer is unreachable and while the object is paused', async () => {
     const { rig, script } = abc(unreachable('silent'), { failureStatus: 'failed' });
     expect((await rig.run(HOUR)).reason('Progressing')).toBe('PeerUnreachable');
     script.outcome = pending('not yet');
@@ -77,7 +77,7 @@ describe('failures', () => {
     expect([rig.trace.at(-1), rig.reason('DeletionBlocked')]).toEqual(['deleting', 'BackingOff']);
   });
 
-  test('[F3.7] a task that was cut is settled under its old key before it runs again', async () => {
+  test('[F3.7] an interrupted task is settled under its old key before it runs again', async () => {
     const calls: string[] = [];
     const note = (what: string, key: string) => Promise.resolve(void calls.push(`${what} ${key}`));
     const rig = new Rig(
@@ -94,7 +94,7 @@ describe('failures', () => {
     expect(calls).toEqual(['run u/1/f1/t0/0', 'settle u/1/f1/t0/0', 'run u/1/f1/t0/1']);
   });
 
-  test('[F3.1] after a failed item none begins, running ones finish, and a retry takes up the rest', async () => {
+  test('[F3.1] after an item fails, no new item starts, running items finish, and a retry runs the rest', async () => {
     const calls: string[] = [];
     const one = task('one', {
       run: (c) => (calls.push(c.item) === 1 ? Promise.reject(NO) : Promise.resolve()),
@@ -109,19 +109,19 @@ describe('failures', () => {
     expect(calls.join()).toBe('x,y,x,z');
   });
 
-  test('[F1.8] nonsense from a task, and a plan that is too large, are failures', async () => {
+  test('[F1.8] an invalid task result and an oversized plan are failures', async () => {
     expect((await abc(42).rig.run()).events.at(-1)).toContain('InvalidResult');
     const large = new Rig(
       thing({ plan: () => 'x'.repeat(20_000), tasks: [wait('w', { until: () => true })] }),
     );
-    expect((await large.run()).events.at(-1)).toContain('TooLarge: the plan has 20002 bytes');
+    expect((await large.run()).events.at(-1)).toContain('TooLarge: the plan is 20002 bytes');
   });
 
   test.each([
     ['SelectLoop', (status: string) => (status === 'running' ? 'resting' : 'running')],
     ['InvalidResult', () => 'elsewhere'],
     ['Error', (status: string) => JSON.parse(status) as string],
-  ])('[F2.1] a select that misbehaves shows %s', async (reason, select) => {
+  ])('[F2.1] a faulty select is reported as %s', async (reason, select) => {
     const rig = new Rig(
       thing(
         { tasks: [wait('w', { until: () => true })] },
@@ -146,7 +146,7 @@ describe('[F6.4] verbs', () => {
       return made;
     },
   };
-  // A refusal; or the tasks that run, and the status in the end.
+  // Each cell is either the rejection reason, or the tasks that run followed by the final status.
   test.each([
     ['idle', 'running', 'NothingToRetry', 'NothingToSkip', 'resting'],
     ['waiting', 'new', 'b1 c1 running', 'c1 running', 'resting'],
@@ -155,7 +155,7 @@ describe('[F6.4] verbs', () => {
     ['archived', 'Failed', 'b1 c1 running', 'c1 running', 'resting'],
     ['terminal', 'failed', 'NothingToRetry', 'NothingToSkip', 'resting'],
     ['deleting', 'deleting', 'b1 c1 deleting', 'c1 deleting', 'Deleting'],
-  ] as const)('%s: cancel, retry, skip, reset', async (state, ...wanted) => {
+  ] as const)('handles cancel, retry, skip and reset when the object is %s', async (state, ...wanted) => {
     const found = ['cancel', 'retry', 'skip', 'reset'].map(async (verb) => {
       const { rig, script } = STATES[state]();
       await rig.run();
@@ -167,8 +167,8 @@ describe('[F6.4] verbs', () => {
   });
 });
 
-describe('another version, or another operator', () => {
-  test('[F1.3] a flow under way keeps its order, and waits for a task that was renamed', async () => {
+describe('after an upgrade or a takeover from another operator', () => {
+  test('[F1.3] a flow in progress keeps its task order, and waits for a task that was renamed', async () => {
     const { rig, script, step } = abc(pending('not yet'));
     await rig.run();
     Object.assign(script, { outcome: undefined, calls: [] });
@@ -194,7 +194,7 @@ describe('another version, or another operator', () => {
     ['StatusUnknown', 'new', { ...at, task: 'z' }],
     ['StatusUnknown', 'upgrade', at],
     ['Failed', 'Failed', undefined],
-  ])('[F2.6] %s after taking up "%s" at %j', async (wanted, status, operationContext) => {
+  ])('[F2.6] results in %s after adopting status "%s" with context %j', async (wanted, status, operationContext) => {
     const { rig, script } = abc(undefined);
     rig.object.status = { status, operationContext };
     await rig.run(HOUR);

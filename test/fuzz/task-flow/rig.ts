@@ -1,4 +1,7 @@
-/** The interpreter and the worker's side of a definition, joined without Temporal: a test decides what is answered, and when. */
+/**
+ * Connects the interpreter to the worker side of a definition without Temporal. The test decides which calls are
+ * answered, and when.
+ */
 import { replyTo } from '../../../activities/task-flow/errors.js';
 import { perform } from '../../../activities/task-flow/perform.js';
 import { canonicalJson } from '../../../api/core/json.js';
@@ -18,7 +21,7 @@ const overTheWire = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
 
 export class Rig {
   definition: Definition;
-  /** What contexts have beside what the entity sends. */
+  /** Fields that task contexts get in addition to those that the workflow sends. */
   context: Partial<Attempt> = {};
   state = initialState('u/1');
   now = 1_000_000;
@@ -34,9 +37,12 @@ export class Rig {
     this.definition = definition;
   }
 
-  /** Starts what is due. @returns when something is due next */
+  /**
+   * Starts the calls that are due.
+   * @returns when the next call is due
+   */
   start(): number {
-    // As when the workflow continues as new.
+    // Serialize the state, as continue-as-new does.
     if (this.open.size === 0) this.state = overTheWire(this.state);
     if (this.state.ending === 'over') return Infinity;
     const { due, nextAt } = takeDue(this.state, this.now);
@@ -47,7 +53,7 @@ export class Rig {
     return nextAt;
   }
 
-  /** Carries out an open call. One that was cut is stopped by the fence. */
+  /** Executes an open call. The fence stops a call that was interrupted. */
   async answer(slot: Slot, loss?: 'call' | 'answer'): Promise<void> {
     const call = this.open.get(slot);
     if (call === undefined) return;
@@ -62,7 +68,7 @@ export class Rig {
     );
   }
 
-  /** Answers everything while so much time passes. */
+  /** Answers every call while `ms` of virtual time passes. */
   async run(ms = 900): Promise<this> {
     const end = this.now + ms;
     for (let steps = 0; steps < 100_000; steps += 1) {
@@ -72,7 +78,7 @@ export class Rig {
       else this.now = Math.min(nextAt, end);
       if (slot === undefined && nextAt > end) return this;
     }
-    throw new Error('the entity never rests');
+    throw new Error('the interpreter never becomes idle');
   }
 
   hint(verb: string, targetStatus?: string): this {
@@ -80,7 +86,7 @@ export class Rig {
     return this;
   }
 
-  /** Changes the standing of the object; without one, its generation. */
+  /** Changes the object's pause or deletion state. Without an argument, increments its generation. */
   change(standing?: Standing): this {
     if (standing === undefined) this.object.metadata.generation = (this.object.metadata.generation ?? 0) + 1;
     this.standing = { ...this.standing, ...standing };

@@ -1,4 +1,6 @@
-/** The real switchover against the simulator's database, with sides that fall silent, statements that come late, and cancels. */
+/**
+ * The real switchover against the simulator's database, with unreachable sides, delayed statements and cancellations.
+ */
 import { devNull } from 'node:os';
 import { failed, unreachable } from 'drover/operator';
 import type { Attempt } from 'drover/operator';
@@ -94,7 +96,7 @@ const steps = fc.record({
   ),
 });
 
-test('[F8.3] [F8.5] [F8.6] a switchover never has two primaries, and ends with the one that its status says', async () => {
+test('[F8.3] [F8.5] [F8.6] a switchover never has two primaries, and ends with the primary that its status reports', async () => {
   const ends = new Set<string>();
   const property = fc.asyncProperty(fc.array(steps, { maxLength: 40, size: 'max' }), async (script) => {
     const { rig, world, database, roles, arrive } = openWorld();
@@ -121,19 +123,19 @@ test('[F8.3] [F8.5] [F8.6] a switchover never has two primaries, and ends with t
   );
 }, 600_000);
 
-test('[F8.6] a switchover whose primary is silent from the start makes way for a failover', async () => {
+test('[F8.6] a switchover whose primary is unreachable from the start fails, so that a failover can run', async () => {
   const { rig, world } = openWorld();
   world.silent = 'p';
   expect((await rig.run(200_000)).reason('Succeeded')).toBe('PrimaryUnreachable');
 });
 
-test('[F1.4] an operation that no worker has seen in time does not begin', async () => {
+test('[F1.4] an operation that no worker picks up in time does not start', async () => {
   const { rig, roles } = openWorld();
   rig.object.metadata.creationTimestamp = new Date(rig.now - 901_000).toISOString();
   expect([(await rig.run()).reason('Succeeded'), roles()]).toEqual(['RequestTooOld', 'PRIMARY,STANDBY']);
 });
 
-test('[F11.2] the simulator refuses a second bootstrap, logs it, and notices two primaries', () => {
+test('[F11.2] the simulator rejects and logs a second bootstrap, and detects two primaries', () => {
   const { database } = openPair();
   database.run({ ...login('p'), statement: 'bootstrap', args: {}, key: 'again' });
   expect(database.log.at(-1)).toMatchObject({ key: 'again', refused: 'AlreadyExists' });
@@ -141,7 +143,7 @@ test('[F11.2] the simulator refuses a second bootstrap, logs it, and notices two
   expect(database.violations).toHaveLength(1);
 });
 
-test('[F8.6] a standby that falls silent after its promotion was sent leaves the decision to a person', async () => {
+test('[F8.6] waits for a user decision if the standby becomes unreachable after its promotion was sent', async () => {
   const { rig, world, roles } = openWorld();
   for (let step = 0; step < 500 && world.late.length === 0; step += 1) {
     if (roles() === 'STANDBY,STANDBY') world.write = Infinity;

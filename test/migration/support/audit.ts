@@ -1,4 +1,7 @@
-/** Holds what a migration says against what the hubs have and the simulator knows. It spells all names out by itself. */
+/**
+ * Compares a migration's results with the state of the hubs and the simulator. Object names are spelled out here, not
+ * imported from the product.
+ */
 import type { ClusterResults } from '../../../api/migration/stages.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { Oracle } from '../../../local/hubs/simulator/run.js';
@@ -25,7 +28,7 @@ export interface Audited {
 const TRACES = /dr\.bkbcs|\/migrating|disable-auto-import|"migration-/;
 const RBAC = 'rbac.authorization.k8s.io/v1';
 
-/** All that is wrong after a migration that should have left nothing pending. */
+/** Returns the violations after a migration that should have left nothing pending. */
 export async function audit(audited: Audited): Promise<string[]> {
   const clusters = await Promise.all(Object.keys(audited.results).map((name) => auditCluster(audited, name)));
   return [
@@ -47,9 +50,9 @@ async function auditCluster(
     oracle.clusters[name] !== hub && `its klusterlet is on ${oracle.clusters[name]}`,
     cluster?.spec.hubAcceptsClient !== true && `${hub} does not accept it`,
     (await there.get({ ...HUB_TYPES.cluster, name })) && 'the other hub still has it',
-    !(await here.get({ ...ADDON_CONFIG, namespace: name, name })) && 'its KlusterletAddonConfig is lost',
+    !(await here.get({ ...ADDON_CONFIG, namespace: name, name })) && 'its KlusterletAddonConfig is missing',
     TRACES.test(JSON.stringify(cluster?.metadata.annotations ?? {})) &&
-      `annotations are left: ${JSON.stringify(cluster?.metadata.annotations)}`,
+      `leftover annotations: ${JSON.stringify(cluster?.metadata.annotations)}`,
   ];
   return findings
     .filter((finding) => typeof finding === 'string')
@@ -77,8 +80,8 @@ async function leftovers({ name, to, global, source, target }: Audited): Promise
   });
   return [
     ...objects.flatMap((object) =>
-      object === undefined ? [] : [`${object.kind} ${object.metadata.name} is left`],
+      object === undefined ? [] : [`${object.kind} ${object.metadata.name} was left behind`],
     ),
-    ...(settings === '{}' ? [] : [`the ClusterManager is left with ${settings}`]),
+    ...(settings === '{}' ? [] : [`the ClusterManager still has ${settings}`]),
   ];
 }

@@ -5,7 +5,7 @@ import { isRecording, recordHistory } from '../../compat/record/output.js';
 
 type History = Parameters<typeof historyToJSON>[0];
 
-/** The history of a run, and those of its batches, by workflow id. */
+/** Fetches the histories of a run and its batches, keyed by workflow ID. */
 export async function historiesOf(client: Client, workflowId: string): Promise<Map<string, History>> {
   const run = client.workflow.getHandle(workflowId);
   await run.result();
@@ -21,7 +21,7 @@ export async function historiesOf(client: Client, workflowId: string): Promise<M
   ]);
 }
 
-/** All text in a history, with its payloads unpacked. */
+/** Returns all text in a history, with its payloads decompressed. */
 export async function textOf(value: unknown): Promise<string> {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array)
     return typeof value === 'string' ? value : '';

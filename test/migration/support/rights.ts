@@ -2,11 +2,14 @@ import type { KubeClient } from '../../../kube/client.js';
 import { applyObject, readObjects } from '../../../local/apply.js';
 import { identities } from '../../../local/rbac.js';
 
-/** Until the next `up`, bridge and worker have what `deploy` gives their accounts, and are administrators no more. */
+/**
+ * Until the next `up`, limits the bridge and the worker to the permissions that `deploy` grants their service accounts,
+ * instead of administrator access.
+ */
 export async function restrictRights(kube: KubeClient): Promise<void> {
   const programs = ['bridge', 'worker'] as const;
   for (const object of [...(await readObjects('deploy/rbac')), ...(await readObjects('deploy/migration'))]) {
-    // The example for a namespace with plans.
+    // Skip the example for a namespace that contains plans.
     if (object.metadata.namespace === 'shop') continue;
     const subjects = object.subjects as { name: string }[] | undefined;
     const users = programs

@@ -1,4 +1,4 @@
-/** A global hub with hubs, agents and simulated clusters, all as real processes. */
+/** A global hub with managed hubs, agents and simulated clusters, all running as real processes. */
 import { randomBytes } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import { poll } from '../../support/poll.js';
@@ -27,7 +27,7 @@ import { audit } from './audit.js';
 export type Stand = Awaited<ReturnType<typeof openStand>>;
 export type Handle = ReturnType<typeof handleOf>;
 
-/** Served beside the usual namespace: one without admission, and one that a test deletes. */
+/** Namespaces served in addition to the default one: one without admission, and one that a test deletes. */
 export const UNADMITTED = 'unadmitted';
 export const DOOMED = 'doomed';
 
@@ -41,13 +41,13 @@ const SETTINGS = {
 
 export const fresh = (prefix: string): string => `${prefix}-${randomBytes(3).toString('hex')}`;
 
-/** @param options.durable keeps Temporal on disk, so that it may be killed */
+/** @param options.durable keeps Temporal's data on disk, so that Temporal can be killed */
 export async function openStand(
   dataDir: string,
   options: { hubs?: Partial<HubsOptions>; bridge?: Record<string, string>; durable?: boolean } = {},
 ) {
   const paths = dataPaths(dataDir);
-  /** Starts what does not run. */
+  /** Starts the processes that are not running. */
   const revive = (hubs = options.hubs) =>
     up({
       dataDir,
@@ -79,7 +79,7 @@ export async function openStand(
     revive,
     processOf,
     temporal: new Client({ connection, dataConverter: compressingConverter() }),
-    /** New clusters. */
+    /** Creates clusters and returns their names. */
     async clusters(
       count: number,
       { on = 'hub-a', ...knobs }: Knobs & { on?: string } = {},
@@ -167,7 +167,7 @@ function handleOf(hubs: HubControl, created: Migration) {
         () => global.get(key),
         (now) => now === undefined,
       ),
-    /** Messages of the Events with a reason, once there are so many. */
+    /** Waits for `count` Events with this reason, and returns their messages. */
     event: (reason: string, count = 1) =>
       poll(
         async () => (await events()).filter((event) => event.reason === reason).map(({ message }) => message),
@@ -178,7 +178,7 @@ function handleOf(hubs: HubControl, created: Migration) {
         async () => (await read()).metadata.annotations?.[MIGRATION_ANNOTATIONS.workflowId],
         Boolean,
       )) ?? '',
-    /** @param expected for a migration that is gone, and its results with it */
+    /** @param expected the results to check, for a migration that was deleted along with its own */
     async audit(expected?: ClusterResults): Promise<string[]> {
       const results = expected ?? readResults(await data());
       const findings = await audit({
@@ -191,12 +191,12 @@ function handleOf(hubs: HubControl, created: Migration) {
         oracle: await hubs.oracle(),
         results,
       });
-      return [...findings, ...(await locks()).map(({ metadata }) => `Lease ${metadata.name} is left`)];
+      return [...findings, ...(await locks()).map(({ metadata }) => `Lease ${metadata.name} was left behind`)];
     },
   };
 }
 
-/** Reasons of a migration's conditions by type, and its phase. */
+/** Returns a migration's phase and the reasons of its conditions, keyed by type. */
 export const reasonsOf = ({ status }: Migration): Record<string, string | undefined> => ({
   phase: status?.phase,
   ...Object.fromEntries((status?.conditions ?? []).map(({ type, reason }) => [type, reason])),
