@@ -1,4 +1,4 @@
-/** The kit on a real API server and Temporal, through the example operator and with its generated roles. */
+/** Tests the kit on a real API server and Temporal, using the example operator and its generated roles. */
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ async function running(): Promise<Space> {
   return space;
 }
 
-/** An upgrade that has failed at its first member, for the API server refuses the image. */
+/** Creates an upgrade that has failed at its first member, because the API server rejects the image. */
 async function stuck(): Promise<Space> {
   const space = await running();
   await space.patch(Cache, 'c', { spec: { image: ' ' } });
@@ -48,7 +48,7 @@ const handleOf = async (space: Space) =>
   stand.temporal.workflow.getHandle(workflowIdOf(await space.get(Cache, 'c')));
 
 describe.concurrent('the cache operator', PATIENT, () => {
-  test('[F1.5] [F2.3] [F2.4] [F5.3] [F6.3] creates, grows, shrinks, restarts and deletes, and shows every status (ob-operator 117)', async ({
+  test('[F1.5] [F2.3] [F2.4] [F5.3] [F6.3] creates, grows, shrinks, restarts and deletes a cache, and reports every status (ob-operator 117)', async ({
     expect,
   }) => {
     const space = await running();
@@ -74,7 +74,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(await handle.result()).toEqual({ kind: 'retired' });
   });
 
-  test('[F4.3] [F5.1] [F5.2] [F6.6] a failed upgrade says what to type, and a retry finishes it (ob-operator 146)', async ({
+  test('[F4.3] [F5.1] [F5.2] [F6.6] a failed upgrade shows the command to run, and a retry finishes it (ob-operator 146)', async ({
     expect,
   }) => {
     const space = await stuck();
@@ -100,7 +100,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     });
   });
 
-  test('[F6.7] [F6.8] a rescue that makes no sense, is old, or comes from somebody without rights is refused', async ({
+  test('[F6.7] [F6.8] rejects a rescue that is invalid, is too old, or comes from a user without permission', async ({
     expect,
   }) => {
     const space = await running();
@@ -108,7 +108,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
       space.rescue('skip', Cache, 'c'),
       space.rescue('retry', Cache, 'nothing'),
       space.rescue('retry', Pod, 'c'),
-      space.rescue('mend', Cache, 'c'),
+      space.rescue('repair', Cache, 'c'),
       space.rescue('reset', Cache, 'c', { targetStatus: 'deleting' }),
       space.rescue('delete', Cache, 'c', { namespace: 'default' }),
       space.rescue('delete', Cache, 'c', {
@@ -133,27 +133,27 @@ describe.concurrent('the cache operator', PATIENT, () => {
       metadata: { name: 'eve', namespace },
       spec: { type: 'delete', targetKind: 'Cache', targetResName: 'c' },
     };
-    await eventually('the refusal', () =>
+    await eventually('the rejection', () =>
       stand.kube
         .as({ user: 'eve' })
         .create(rescue)
         .then(
           () => false,
-          (error: Error) => error.message.includes('needs the right to delete'),
+          (error: Error) => error.message.includes('requires permission to delete'),
         ),
     );
     expect(space.trace(Cache, 'c')).toEqual(['new', 'running']);
   });
 
-  test('[F6.1] [F6.2] a pause holds changes and deletion, protection refuses deletion, and abandoning overrides both (ob-operator 181, 381)', async ({
+  test('[F6.1] [F6.2] a pause blocks changes and deletion, protection rejects deletion, and abandoning overrides both (ob-operator 181, 381)', async ({
     expect,
   }) => {
     const space = await running();
     await space.mark(Cache, 'c', 'pause-reconciling', 'true');
     await space.patch(Cache, 'c', { spec: { replicas: 3 } });
     expect(await space.rescue('ignore-deletion', Cache, 'c')).toBe('Successful');
-    // Reviews fail open, so one that a busy machine answers too late lets a deletion pass.
-    await eventually('the refusal', () =>
+    // The admission webhook fails open, so a deletion is allowed if a busy machine responds too late.
+    await eventually('the rejection', () =>
       stand.kube.delete(space.key(Cache, 'c'), { dryRun: true }).then(
         () => false,
         (error: Error) => error.message.includes('protected'),
@@ -173,7 +173,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'gone']);
   });
 
-  test('[F3.2] [F4.2] [F6.5] an object of somebody else is not taken over, and starting over makes no further members', async ({
+  test('[F3.2] [F4.2] [F6.5] does not adopt an object that it does not own, and starting over creates no extra members', async ({
     expect,
   }) => {
     const space = await Space.open(stand);
@@ -194,12 +194,12 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(space.trace(Cache, 'c')).toEqual(['new', 'running']);
   });
 
-  test('[F5.4] [F2.7] an edited status and a removed annotation are put back, and a copy begins as new', async ({
+  test('[F5.4] [F2.7] restores an edited status and a removed annotation, and starts a copy as new', async ({
     expect,
   }) => {
     const space = await running();
     const { metadata } = await space.ready(Cache, 'c');
-    // A write that was under way anyway puts an edit back without an Event.
+    // A write that was already in flight reverts an edit without an Event.
     for (const edited of ['deleting', 'growing', 'nonsense']) {
       await space.patch(Cache, 'c', { status: { status: edited } });
       await space.until(Cache, 'c', ({ status }) => status?.status === 'running');
@@ -209,10 +209,10 @@ describe.concurrent('the cache operator', PATIENT, () => {
     await space.until(Cache, 'c', (object) => workflowIdOf(object) === workflowIdOf({ metadata }));
     await space.create(Cache, 'copy', { spec, metadata: { annotations: metadata.annotations } });
     await space.ready(Cache, 'copy');
-    expect(await space.event('RestoredCopy')).toContain('begins as new');
+    expect(await space.event('RestoredCopy')).toContain('starts as new');
   });
 
-  test('[F1.6] [F2.6] [F9.3] forged signals and workflows move nothing, and a terminated entity is taken up where it stood', async ({
+  test('[F1.6] [F2.6] [F9.3] forged signals and workflows change nothing, and a terminated workflow is resumed where it stopped', async ({
     expect,
   }) => {
     const space = await stuck();
@@ -221,7 +221,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     for (const hint of [{ verb: 'skip' }, { name: 'none', uid: 'none' }, 7])
       await handle.signal('rescue', hint);
     await handle.signal('retire', {});
-    // Hints are answered in order.
+    // Rescue signals are handled in order.
     expect(await space.rescue('cancel', Cache, 'c')).toBe('Successful');
     const { taskQueue, memo } = await handle.describe();
     const state = {
@@ -239,7 +239,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
       args,
     });
     await eventually(
-      'its answers',
+      'its activity results',
       async () =>
         ((await forged.fetchHistory()).events ?? []).filter(
           (event) => event.activityTaskCompletedEventAttributes,
@@ -255,7 +255,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'upgrading']);
   });
 
-  test('[F9.1] [F9.2] [F9.4] an entity continues as new, and its histories replay', async ({ expect }) => {
+  test('[F9.1] [F9.2] [F9.4] an object\'s workflow continues as new, and its histories replay', async ({ expect }) => {
     const space = await running();
     const handle = await handleOf(space);
     const first = stand.temporal.workflow.getHandle(
@@ -279,7 +279,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
       expect(error).toBeUndefined();
   });
 
-  test('[F1.6] [F3.2] only the recorded run is admitted, and a removal never meets a later object of the same name', async ({
+  test('[F1.6] [F3.2] only the recorded run is admitted, and a removal never deletes a newer object with the same name', async ({
     expect,
   }) => {
     const space = await running();
@@ -299,7 +299,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(await admit({ workflowId, runId })).toMatchObject({ kind: 'own' });
     expect(await admit({ workflowId, runId: randomUUID() })).toEqual({ kind: 'foreign' });
     expect(await admit({ workflowId: workflowId.replace(/1$/, '2'), runId })).toEqual({ kind: 'foreign' });
-    await expect(new MockActivityEnvironment().run(guard.fence)).rejects.toThrow('still wanted');
+    await expect(new MockActivityEnvironment().run(guard.fence)).rejects.toThrow('still current');
 
     const step = { ...liveReader(kube, space.namespace, new AbortController().signal), object } as Step;
     const attempt = createAttempt({ kube, ownerLabel: 'owner' }, step, {
@@ -311,7 +311,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(await space.get(ConfigMap, 'c')).toBeDefined();
   });
 
-  test('[F6.4] the command line has every verb', { tags: ['nightly'] }, async ({ expect }) => {
+  test('[F6.4] the CLI supports every verb', { tags: ['nightly'] }, async ({ expect }) => {
     const space = await stuck();
     expect((await drover(space, 'flow', 'get')).text).toMatch(/cache\/c +upgrading +upgrade/);
     for (const verb of [
@@ -328,7 +328,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
   });
 
   test(
-    '[F2.7] a restored object begins as new only once, and its record cannot be edited',
+    '[F2.7] a restored object starts as new only once, and its workflow annotation cannot be edited',
     { tags: ['nightly'] },
     async ({ expect }) => {
       const space = await Space.open(stand);
@@ -336,7 +336,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
       await space.ready(Cache, 'c');
       const naming = (value: string | null) =>
         space.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: value } } });
-      await expect(naming('edited')).rejects.toThrow('only the operator writes');
+      await expect(naming('edited')).rejects.toThrow('only the operator may set');
       await (await handleOf(space)).terminate();
       await naming(null);
       await space.patch(Cache, 'c', { spec: { replicas: 3 } });
@@ -345,7 +345,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
     },
   );
 
-  test('drover generate operator writes CRDs with their descriptions, roles and a picture', async ({
+  test('drover generate operator writes CRDs with their descriptions, roles and a diagram', async ({
     expect,
   }) => {
     const to = join(stand.dataDir, 'generated');
@@ -366,7 +366,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
 });
 
 test(
-  '[F5.2] a status that the definition refuses is told of, and does not stop the flow',
+  '[F5.2] a status that the CRD rejects is reported, and does not stop the flow',
   { ...PATIENT, tags: ['nightly'] },
   async ({ expect }) => {
     await stand.kube.patch(

@@ -1,4 +1,7 @@
-/** OceanBase's operators against the simulator. Effects are read from its log, statuses from a watch. */
+/**
+ * Tests the OceanBase operator against the simulator. Effects are read from the simulator's log, and statuses from a
+ * watch.
+ */
 import { Pod, refOf, Secret } from 'drover/operator';
 import { beforeAll, describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
@@ -40,7 +43,7 @@ const stand = useStand(
 const NIGHTLY = { tags: ['nightly'] };
 const ZONE = 'db-1-zone1';
 
-/** Two clusters that the tests of tenants share. */
+/** Two clusters that the tenant tests share. */
 let shared: Space;
 beforeAll(async () => {
   shared = await Space.open(stand);
@@ -76,8 +79,8 @@ async function reasonOf(name: string): Promise<string | undefined> {
   return status?.conditions?.find(({ type }) => type === 'Succeeded')?.reason;
 }
 
-describe.concurrent('side by side', PATIENT, () => {
-  test('[F7.1] [F7.4] [F7.6] [F11.3] a cluster is bootstrapped, gains and loses a zone and a server, and goes (ob-operator 410, 481, 671)', async ({
+describe.concurrent('concurrent tests', PATIENT, () => {
+  test('[F7.1] [F7.4] [F7.6] [F11.3] a cluster is bootstrapped, gains and loses a zone and a server, and is deleted (ob-operator 410, 481, 671)', async ({
     expect,
   }) => {
     const space = await running();
@@ -129,7 +132,7 @@ describe.concurrent('side by side', PATIENT, () => {
   });
 
   test(
-    '[F7.5] behind a Service it is recovered, even if the new Pod vanishes while it is waited for (ob-operator 482)',
+    '[F7.5] a server behind a Service is recovered, even if its new Pod is deleted before it is ready (ob-operator 482)',
     NIGHTLY,
     async ({ expect }) => {
       const space = await running({ mode: 'service' });
@@ -151,7 +154,7 @@ describe.concurrent('side by side', PATIENT, () => {
   );
 
   test(
-    '[F7.4] another storage class replaces one server after the other (ob-operator 540, 541)',
+    '[F7.4] changing the storage class replaces the servers one at a time (ob-operator 540, 541)',
     NIGHTLY,
     async ({ expect }) => {
       const space = await running({ replicas: [2] });
@@ -166,7 +169,7 @@ describe.concurrent('side by side', PATIENT, () => {
     },
   );
 
-  test('[F7.2] [F7.8] without admission an invalid spec says so and nothing is done', async ({ expect }) => {
+  test('[F7.2] [F7.8] without admission, an invalid spec is reported in status and has no effect', async ({ expect }) => {
     const space = await Space.open(stand, { labels: { [LABELS.admission]: 'disabled' } });
     await space.create(OBCluster, 'db', {
       spec: { ...clusterSpec('db'), topology: [...topologyOf(1), ...topologyOf(1)] },
@@ -182,7 +185,7 @@ describe.concurrent('side by side', PATIENT, () => {
   });
 
   test(
-    '[F7.8] a change without a flow, and a parameter that the database does not know, are named',
+    '[F7.8] reports a change that has no flow, and a parameter that is unknown to the database',
     NIGHTLY,
     async ({ expect }) => {
       const space = await running();
@@ -193,7 +196,7 @@ describe.concurrent('side by side', PATIENT, () => {
     },
   );
 
-  test('[F7.4] [F8.8] [F7.9] a tenant is created, resized, given a password and deleted; a twin does it no harm', async ({
+  test('[F7.4] [F8.8] [F7.9] a tenant is created, resized, given a password and deleted, unaffected by a duplicate OBTenant', async ({
     expect,
   }) => {
     await inject(shared, { mode: 'lost', statement: 'create tenant', name: 'shop' });
@@ -233,7 +236,7 @@ describe.concurrent('side by side', PATIENT, () => {
   });
 
   test(
-    '[F7.4] a creation that fails clears its pools and keeps its error; pools come and go with zones',
+    '[F7.4] a failed creation drops its pools and keeps its error; pools are added and removed with zones',
     NIGHTLY,
     async ({ expect }) => {
       const space = await running({ replicas: [1, 1] });
@@ -277,7 +280,7 @@ describe.concurrent('side by side', PATIENT, () => {
   );
 
   test(
-    '[F3.6] a bootstrap waits for the key of its Secret, and outlasts errors of the database (ob-operator 499)',
+    '[F3.6] a bootstrap waits for the key in its Secret, and survives database errors (ob-operator 499)',
     NIGHTLY,
     async ({ expect }) => {
       const space = await Space.open(stand);
@@ -295,7 +298,7 @@ describe.concurrent('side by side', PATIENT, () => {
     },
   );
 
-  test('[F8.2] a tenant that is going is not taken', NIGHTLY, async ({ expect }) => {
+  test('[F8.2] an operation does not lock a terminating tenant', NIGHTLY, async ({ expect }) => {
     await shared.create(OBTenant, 'going', { spec: tenantSpec('going', 'east') });
     await shared.ready(OBTenant, 'going');
     await shared.mark(OBTenant, 'going', 'pause-reconciling', 'true');
@@ -305,7 +308,7 @@ describe.concurrent('side by side', PATIENT, () => {
     await shared.mark(OBTenant, 'going', 'pause-reconciling', null);
   });
 
-  test('[F8.1] [F8.5] [F1.4] operations that cannot work fail before any effect; a standby that lags is not promoted', async ({
+  test('[F8.1] [F8.5] [F1.4] invalid operations fail before any effect, and a lagging standby is not promoted', async ({
     expect,
   }) => {
     const pair = await createPair(shared, 'lag');
@@ -333,8 +336,8 @@ describe.concurrent('side by side', PATIENT, () => {
   });
 });
 
-describe('one after the other', PATIENT, () => {
-  test('[F8.2] [F8.3] [F10.1] a switchover has its tenants to itself, and outlives the operator between promotion and answer', async ({
+describe('sequential tests', PATIENT, () => {
+  test('[F8.2] [F8.3] [F10.1] a switchover locks its tenants, and survives an operator crash between the promotion and its response', async ({
     expect,
   }) => {
     const pair = await createPair(shared, 'kill');
@@ -363,7 +366,7 @@ describe('one after the other', PATIENT, () => {
     expect(await stand.simulator.violations()).toEqual([]);
   });
 
-  test('[F8.7] [F2.5] [F3.6] a failover is refused while the primary answers, and goes through once it is silent', async ({
+  test('[F8.7] [F2.5] [F3.6] a failover is rejected while the primary responds, and succeeds once it is unreachable', async ({
     expect,
   }) => {
     const { primaryTenant, standbyTenant } = await createPair(shared, 'fail');
@@ -378,7 +381,7 @@ describe('one after the other', PATIENT, () => {
   });
 
   test(
-    '[F7.5] [F10.1] a recovery outlives the operator, and a retry in the middle (ob-operator 141, 152, 875, 877)',
+    '[F7.5] [F10.1] a recovery survives an operator crash and a retry in the middle (ob-operator 141, 152, 875, 877)',
     NIGHTLY,
     async ({ expect }) => {
       const space = await running({ mode: 'service' });
@@ -402,7 +405,7 @@ describe('one after the other', PATIENT, () => {
   );
 
   test(
-    '[F7.3] nothing is done while ob-operator holds its Lease; one in another namespace does not count',
+    '[F7.3] does nothing while ob-operator holds its Lease, and ignores a Lease in another namespace',
     NIGHTLY,
     async ({ expect }) => {
       const Lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', plural: 'leases' };
@@ -425,7 +428,7 @@ describe('one after the other', PATIENT, () => {
       await handle.signal('desired');
       const { historyLength } = await handle.describe();
       await eventually(
-        'further looks',
+        'further reconciles',
         async () => Math.abs((await handle.describe()).historyLength - historyLength) > 20,
       );
       expect((await shared.list(OBZone)).map(refOf)).toEqual(zones);

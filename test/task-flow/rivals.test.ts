@@ -1,4 +1,4 @@
-/** Objects that name what belongs to another, and requests that would do harm. */
+/** Objects that reference resources owned by another object, and requests that would cause damage. */
 import { RawValue } from '@temporalio/common';
 import { describe, test } from 'vitest';
 import { oceanbaseOperator } from '../../local/operator.js';
@@ -31,13 +31,13 @@ describe.concurrent('a cluster with a tenant', { ...PATIENT, tags: ['nightly'] }
     return space;
   }
 
-  test('[F7.4] the OBTenant of a former database neither changes nor drops the tenant that has its name and number', async ({
+  test('[F7.4] the OBTenant of a former database neither changes nor drops a new tenant with the same name and ID', async ({
     expect,
   }) => {
     const space = await withTenant();
     await space.remove(OBCluster, 'db');
     await space.gone(OBZone, 'db-1-zone1');
-    await eventually('the end of the servers', async () => (await space.list(OBServer)).length === 0);
+    await eventually('the servers to be deleted', async () => (await space.list(OBServer)).length === 0);
     await createCluster(space, 'db');
     await space.create(OBTenant, 'fresh', { spec: tenantSpec('shop', 'db', { pools: poolsOf(2) }) });
     await space.ready(OBTenant, 'fresh');
@@ -48,7 +48,7 @@ describe.concurrent('a cluster with a tenant', { ...PATIENT, tags: ['nightly'] }
     expect((await statements(space)).filter((one) => /^(drop|alter)/.test(one))).toEqual([]);
   });
 
-  test('[F7.4] a zone is stopped neither for its copy nor while it has a pool; a second parameter gives way', async ({
+  test('[F7.4] a zone is not stopped when its copy is deleted or while it has a pool, and a duplicate parameter reports a conflict', async ({
     expect,
   }) => {
     const space = await withTenant();
@@ -70,7 +70,7 @@ describe.concurrent('a cluster with a tenant', { ...PATIENT, tags: ['nightly'] }
     expect(await statements(space)).not.toContain('stop zone');
   });
 
-  test('[F8.8] [F6.6] [F2.6] no empty password, no primary for a standby, and no standstill without a word', async ({
+  test('[F8.8] [F6.6] [F2.6] rejects an empty password, never creates a standby as a primary, and reports a stalled workflow', async ({
     expect,
   }) => {
     const space = await withTenant();

@@ -1,6 +1,7 @@
 /**
- * Objects as ob-operator leaves them when it is restarted in the middle of its work. Only what its CRDs keep is read here, so
- * the test also runs on those: DROVER_TEST_OCEANBASE_CRDS names a folder with them.
+ * Objects as ob-operator leaves them when it is restarted in the middle of its work. The test reads only fields that
+ * ob-operator's CRDs store, so it also runs against those CRDs: set DROVER_TEST_OCEANBASE_CRDS to a directory that
+ * contains them.
  */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -44,7 +45,7 @@ interface Row {
   /** The statement at which the operator stops. */
   stop: { mode: 'dead' | 'hold-after'; statement: string };
   begin?: (space: Space) => Promise<void>;
-  /** What ob-operator makes of it after its restart. */
+  /** Reproduces what ob-operator does to the objects after its restart. */
   spoil?: (space: Space) => Promise<void>;
   check: (space: Space) => Promise<void>;
 }
@@ -156,7 +157,7 @@ const ROWS: Record<string, Row> = {
 };
 
 test(
-  '[F2.6] what another operator has left half done, or has judged wrongly, comes to the right end (ob-operator 155)',
+  '[F2.6] correctly finishes work that another operator left incomplete or gave the wrong status (ob-operator 155)',
   { ...PATIENT, tags: ['nightly'] },
   async () => {
     const operator = await oceanbaseOperator(SHORT_WAITS);

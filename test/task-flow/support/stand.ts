@@ -11,12 +11,12 @@ import type { Space } from '../../../scripts/task-flow/space.js';
 import { openStand } from '../../../scripts/task-flow/stand.js';
 import type { Stand } from '../../../scripts/task-flow/stand.js';
 
-/** Many flows share two processors with whatever else runs. */
+/** A long timeout, because many flows share two CPUs with everything else that is running. */
 export const PATIENT = { timeout: 900_000 };
 
 export const SHORT_WAITS = { DROVER_BACKOFF: '500ms', DROVER_TAKE_UP_WAIT: '1s', DROVER_SWEEP: '5s' };
 
-/** A stand for the tests of a file; it is filled before the first of them. */
+/** Returns a test environment for the tests of one file. It is populated before the first test. */
 export function useStand(operator: Operator, local: LocalOperator): Stand & { temporal: Client } {
   const stand = {} as Stand & { temporal: Client };
   beforeAll(async () => {
@@ -38,7 +38,7 @@ export function useStand(operator: Operator, local: LocalOperator): Stand & { te
   return stand;
 }
 
-/** Runs the command line in a space. */
+/** Runs the CLI in a test namespace. */
 export const drover = (
   { stand, namespace }: Space,
   ...args: string[]
