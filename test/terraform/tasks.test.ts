@@ -250,7 +250,7 @@ describe('a callback', () => {
   });
 });
 
-describe('a task under review by its service', () => {
+describe('a run task', () => {
   it('can read the raw plan, changes and configuration with its token until ten minutes after its result [T2.2] [T10.5]', async () => {
     run = await makeTaskRun([
       taskOf('scan', { enforcementLevel: 'advisory', stages: ['pre_plan', 'post_plan'] }),
