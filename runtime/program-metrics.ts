@@ -1,4 +1,4 @@
-/** What all programs tell of themselves. Label `program` says which of them it is. */
+/** Metrics that every component exports about itself. The `program` label identifies the component. */
 import { totalmem } from 'node:os';
 import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
 import { createHistogram, ExemplarRegistry } from './histogram.js';
@@ -8,17 +8,20 @@ import { packageVersion } from './package-version.js';
 import type { Ring } from './ring.js';
 import type { SdkMetrics } from './sdk-metrics.js';
 
-/** Between two samples of the event loop's delay, which include it. At the default of 10 they are most of an idle program's CPU. */
+/**
+ * Sampling interval of the event loop delay. The reported delay includes it. At the default of 10 ms, sampling accounts
+ * for most of an idle process's CPU use.
+ */
 export const EVENT_LOOP_TICK_MS = 50;
 
-/** A program of Drover. */
+/** A core component of Drover. */
 export type ProgramName = 'bridge' | 'worker' | 'server';
-/** Operators of the task-flow kit count the same of themselves. */
+/** Operators built with the task-flow kit export the same metrics. */
 type Counted = ProgramName | SatelliteName | 'operator';
-/** A program that serves one system, beside the installation. */
+/** A remote component that serves one system and runs outside the core installation. */
 export type SatelliteName = 'hub-agent' | 'gateway';
 
-/** An exchange with the API server, as it is counted. */
+/** One API server request, for metrics. */
 interface ApiExchange {
   verb: string;
   resource: string;
@@ -26,45 +29,44 @@ interface ApiExchange {
   seconds: number;
 }
 
-/** The keys of seals at one moment; times in milliseconds since the epoch. */
+/** A snapshot of the seal keyring. Times are Unix milliseconds. */
 interface RingState {
   keys: number;
-  /** When the newest was made. */
+  /** When the newest key was created. */
   newestAt: number;
-  /** When the ring was last read well. */
+  /** When the keyring was last read successfully. */
   readAt: number;
 }
 
-/** What a program counts of itself. */
 export interface ProgramMetrics {
   registry: Registry;
-  /** Counts an exchange with the API server. */
+  /** Records an API server request. */
   onExchange: (exchange: ApiExchange) => void;
   /**
-   * The ring of seals could be read; looked at at each scrape.
+   * Registers the seal keyring once it is loaded. It is read on every scrape.
    *
-   * @param madeAt when a key was made; the first of the ring is the newest
+   * @param createdAt returns a key's creation time; the first key in the keyring is the newest
    */
   watchSealRing: <K>(
     ring: Pick<Ring<readonly [K, ...K[]]>, 'current' | 'knownAt'>,
     madeAt: (key: K) => Date,
   ) => void;
-  /** All metrics as Prometheus text, with those of Temporal's SDK. */
+  /** Returns all metrics as Prometheus text, including those of the Temporal SDK. */
   page: () => Promise<{ text: string; contentType: string }>;
 }
 
-/** Makes a gauge that is read at each scrape. */
+/** Registers a gauge that is collected on every scrape. */
 type MakeGauge = (name: string, help: string, collect: (this: Gauge<'program'>) => void) => void;
 
-/** Actions may be about any kind that the cluster serves; beyond this many resources all others are one. */
+/** Limits label cardinality, because actions can target any kind. Further resources are counted as `other`. */
 const MAX_RESOURCES = 200;
 
 /**
- * Metrics in a registry of their own, with those of Node and of the process.
+ * Creates a component's metrics in a dedicated registry, including the Node.js and process metrics.
  *
- * @param options.isReady whether `/readyz` says so, asked at each scrape
- * @param options.sdk what Temporal's SDK counts, where that is exported
- * @param options.exemplar lets histograms name traces, in the format of OpenMetrics; absent: no exemplars
+ * @param options.isReady the result of `/readyz`, evaluated on every scrape
+ * @param options.sdk the Temporal SDK's metrics, if they are exported
+ * @param options.exemplar enables trace exemplars on histograms, and with them the OpenMetrics format
  */
 export function createProgramMetrics(options: {
   program: Counted;
@@ -88,12 +90,12 @@ export function createProgramMetrics(options: {
     labelNames: ['program', 'version'] as const,
     registers: [registry],
   }).set({ program, version: packageVersion() }, 1);
-  gauge('drover_ready', 'Whether the program is ready, as /readyz says: 1 or 0.', function () {
+  gauge('drover_ready', 'Whether the component is ready according to /readyz (1 or 0).', function () {
     this.set(own, isReady() ? 1 : 0);
   });
   gauge(
     'drover_memory_limit_bytes',
-    'Memory that the program may use: the limit of its container, else that of the machine.',
+    'Memory available to the process: the container limit, or else the total memory of the machine.',
     function () {
       this.set(own, memoryLimit());
     },
@@ -101,7 +103,7 @@ export function createProgramMetrics(options: {
   return {
     registry,
     onExchange: countExchanges(registry, program),
-    // The server holds no keys of seals.
+    // The server has no seal keys.
     watchSealRing: program === 'server' ? () => undefined : sealRingGauges(gauge, own),
     async page() {
       const [ours, theirs] = await Promise.all([registry.metrics(), sdk?.text()]);
@@ -115,13 +117,13 @@ function countExchanges(registry: Registry, program: Counted): ProgramMetrics['o
   const registers = [registry];
   const requests = new Counter({
     name: 'drover_api_requests_total',
-    help: 'Requests to the Kubernetes API, by what was asked of which resource, and by the HTTP status (or unreachable, aborted).',
+    help: 'Requests to the Kubernetes API by verb, resource and HTTP status code (or unreachable, aborted).',
     labelNames: ['program', 'verb', 'resource', 'code'] as const,
     registers,
   });
   const latency = createHistogram(registry, {
     name: 'drover_api_request_seconds',
-    help: 'Time from a request to the Kubernetes API to the head of its answer.',
+    help: 'Latency of Kubernetes API requests until the response headers arrive.',
     labelNames: ['program', 'verb'] as const,
     buckets: [0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30],
   });
@@ -134,22 +136,22 @@ function countExchanges(registry: Registry, program: Counted): ProgramMetrics['o
   };
 }
 
-/** Until the ring can be read, there are no keys. */
+/** The gauges report no keys until the keyring is loaded. */
 function sealRingGauges(gauge: MakeGauge, own: { program: Counted }): ProgramMetrics['watchSealRing'] {
   let read: (() => RingState) | undefined;
-  gauge('drover_seal_keys', 'Keys in the ring of seals; 0 until it could be read.', function () {
+  gauge('drover_seal_keys', 'Number of keys in the seal keyring; 0 until it is loaded.', function () {
     this.set(own, read?.().keys ?? 0);
   });
   gauge(
     'drover_seal_newest_key_timestamp_seconds',
-    'When the newest key of seals was made; absent until the ring could be read.',
+    'Creation time of the newest seal key; absent until the keyring is loaded.',
     function () {
       if (read !== undefined) this.set(own, read().newestAt / 1000);
     },
   );
   gauge(
     'drover_seal_last_read_timestamp_seconds',
-    'When the ring of seals was last read well; absent until then.',
+    'Time of the last successful read of the seal keyring; absent until the first one.',
     function () {
       if (read !== undefined) this.set(own, read().readAt / 1000);
     },
@@ -162,7 +164,7 @@ function sealRingGauges(gauge: MakeGauge, own: { program: Counted }): ProgramMet
   };
 }
 
-/** Without a limit, the system reports none, or one beyond all memory there is. */
+/** Without a limit, the system reports either 0 or a value above the total memory. */
 function memoryLimit(): number {
   const limit = process.constrainedMemory();
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();

@@ -1,32 +1,32 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Wait between two attempts at the first reading, in milliseconds. */
+/** Retry interval for the initial load, in milliseconds. */
 const FIRST_READING_MS = 1_000;
 
-/** Something that is read again and again while programs run, so that it can be changed under them, such as a ring of keys. */
+/** A keyring, or a similar value, that is reloaded periodically so that it can change without a restart. */
 export interface Ring<T> {
-  /** As it was last read. */
+  /** The most recently loaded value. */
   current(): T;
-  /** When that was, in milliseconds since the epoch: a reading that fails does not count. */
+  /** The time of the last successful load, in Unix milliseconds. */
   knownAt(): number;
   /**
-   * Reads anew, unless that was done a moment ago. If the reading fails, `onFault` is called, and this resolves to what
-   * was read before, which stays in use.
+   * Reloads the value unless it was just reloaded. If the reload fails, `onFault` is called and this resolves to the
+   * previous value, which stays in use.
    */
   again(): Promise<T>;
-  /** Stops reading. */
+  /** Stops reloading. */
   close(): void;
 }
 
 /**
- * Opens a ring.
+ * Loads a keyring and keeps reloading it.
  *
- * @param options.maxAgeMs how often it is read anew, in milliseconds (default 30 s)
- * @param options.minAgeMs least time between two readings that {@link Ring.again} asks for (default 1 s): a caller that
- *   names unknown keys must not make the programs read without end
- * @param options.onWait called with the error when the first reading has failed; it is tried again every second until
- * it succeeds
- * @throws what the first reading throws, without `onWait`
+ * @param options.maxAgeMs the reload interval, in milliseconds (default 30 s)
+ * @param options.minAgeMs the minimum interval between reloads requested by callers (default 1 s), so that a caller who
+ *   names unknown keys cannot cause unlimited reads
+ * @param options.onWait called with the error when the initial load fails; the load is then retried every second until
+ *   it succeeds
+ * @throws the error of the initial load, if `onWait` is not set
  */
 export async function openRing<T>(options: {
   read: () => Promise<T>;

@@ -9,39 +9,40 @@ import type { Tracing } from './tracing/tracing.js';
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
-/** What a program runs with. */
+/** The context passed to a component's `run` function. */
 export interface ProgramContext<V> {
   config: V;
   log: Logger;
-  /** As the standard `OTEL_*` variables ask for it. */
+  /** Configured by the standard `OTEL_*` variables. */
   tracing: Tracing;
   /**
-   * Call it once there is something to stop: until then SIGTERM and SIGINT end the process at once.
+   * Call this once there is something to shut down. Until then, SIGTERM and SIGINT exit the process immediately.
    *
-   * @returns resolves when the process is told to stop
+   * @returns a promise that resolves when the process receives a shutdown signal
    */
   stopped: () => Promise<void>;
 }
 
-/** What is needed of a process. */
+/** The parts of `process` that a component uses. */
 export type ProgramProcess = Pick<NodeJS.Process, 'argv' | 'env' | 'exit' | 'off' | 'once'> & {
   stdout: { write(text: string): unknown };
   stderr: { write(text: string): unknown };
 };
 
 /**
- * Runs a program from its command line to the end of the process: `--help` is answered; with wrong options, or wrong
- * variables about traces, it ends with code 2 and all that is wrong with them; when `run` throws, with code 1 and a line in the log; else with code 0.
+ * Runs a component, from parsing its command line to exiting the process. Handles `--help`. Exits with code 2 and lists
+ * all problems if the options or tracing variables are invalid, with code 1 and a log line if `run` throws, and
+ * otherwise with code 0.
  *
- * @param options.component what it is called in the log
- * @param options.run works until it is told to stop
+ * @param options.component the component's name in the log
+ * @param options.run runs until shutdown
  */
 export async function runProgram<O extends OptionTable & { 'log-level': Option<string> }>(
   options: {
     program: Program<O>;
     component: string;
     run: (context: ProgramContext<OptionValues<O>>) => Promise<void>;
-    /** Default: what the option `log-level` says. */
+    /** Default: a logger at the level of the `log-level` option. */
     log?: Logger;
   },
   process: ProgramProcess = globalThis.process,
@@ -64,7 +65,7 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
     program: `drover-${component}`,
     env: process.env,
     onTrouble: (message) => {
-      log.warn({ message }, 'spans of traces cannot be sent; runs are not disturbed');
+      log.warn({ message }, 'cannot export trace spans; runs are not affected');
     },
   });
   if (traces.kind === 'invalid') return refuse(process, traces.problems);
@@ -81,7 +82,7 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
     () => 0,
     (error: unknown) => {
       const message = errorMessage(error);
-      log.fatal({ err: error }, `${component} cannot go on: ${message}`);
+      log.fatal({ err: error }, `${component} cannot continue: ${message}`);
       return 1;
     },
   );

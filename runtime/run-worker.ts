@@ -1,20 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Worker } from '@temporalio/worker';
 
-/** Times of {@link runWorker}, in milliseconds. */
+/** Timings of {@link runWorker}, in milliseconds. */
 export interface RunWorkerTimes {
-  /** Time between two checks whether the worker has failed (default 1 s). */
+  /** Interval between checks for a failed worker (default 1 s). */
   lookMs?: number;
-  /** How long a worker that has failed may take to end (5 s). */
+  /** How long a failed worker may take to shut down (default 5 s). */
   endMs?: number;
 }
 
 /**
- * Runs a worker of the SDK to its end. The SDK's own promise is not enough: a worker that fails, as it does when it is
- * stopped while Temporal is out of reach, waits for its pollers before the promise settles, for ever if they get no
- * answer. It takes no more tasks then, and its process has to end so that another one can start.
+ * Runs an SDK worker until it stops. The SDK's promise alone is not enough: a failed worker, such as one stopped while
+ * Temporal is unreachable, waits for its pollers before the promise settles, and waits forever if they get no response.
+ * It accepts no tasks in that state, so the process must exit and be restarted.
  *
- * @throws what `worker.run()` throws, or an Error when the worker has failed and does not end.
+ * @throws the error of `worker.run()`, or an Error if the worker has failed and does not shut down.
  */
 export async function runWorker(
   worker: Pick<Worker, 'run' | 'getState'>,
@@ -29,9 +29,9 @@ export async function runWorker(
 }
 
 /**
- * Runs several workers of one process to their ends.
+ * Runs several workers in one process until they all stop.
  *
- * @throws as soon as one of them throws: a process that does only part of its work has to end
+ * @throws as soon as one of them throws, because a process that does only part of its work must exit
  */
 export async function runWorkers(
   workers: readonly Pick<Worker, 'run' | 'getState'>[],
@@ -53,6 +53,6 @@ async function failure(
     throw error;
   }
   throw new Error(
-    'the Temporal worker has failed and does not end; see above for why, and whether Temporal can be reached',
+    'the Temporal worker has failed and did not shut down; see the errors above, and check that Temporal is reachable',
   );
 }

@@ -3,9 +3,9 @@ import type { LogLevel } from '@temporalio/worker';
 import type { Logger } from 'pino';
 
 /**
- * A logger for Temporal's SDK that writes its lines, INFO and above, where the program's own go.
+ * Creates a Temporal SDK logger that forwards lines at INFO and above to the process's logger.
  *
- * @param about what a line is about beside what the SDK says, by the id of the workflow that it names
+ * @param getLogFields derives extra fields from the workflow ID in a line
  */
 export function sdkLog(log: Logger, about: (workflowId: string) => object = () => ({})): DefaultLogger {
   const levels: Record<LogLevel, 'trace' | 'debug' | 'info' | 'warn' | 'error'> = {

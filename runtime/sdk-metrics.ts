@@ -2,21 +2,21 @@ import type { MetricsExporterConfig } from '@temporalio/worker';
 import { request } from 'undici';
 import { freePort } from './free-port.js';
 
-/** Temporal's SDK counts by itself, and serves that on a port of its own. */
+/** The Temporal SDK's own metrics, which it serves on a separate port. */
 export interface SdkMetrics {
-  /** What the SDK's runtime is installed with. */
+  /** The exporter configuration for the SDK runtime. */
   exporter: MetricsExporterConfig;
-  /** Port on the loopback interface that it serves on. */
+  /** The loopback port that the SDK serves on. */
   port: number;
-  /** What it has counted, as Prometheus text; a comment with the reason where it cannot be read. */
+  /** Returns the SDK's metrics as Prometheus text, or a comment with the error if they cannot be read. */
   text: () => Promise<string>;
 }
 
 const READ_TIMEOUT_MS = 5_000;
 
-/** Chooses the port. Names and units are those that Prometheus recommends. */
+/** Picks a port for the SDK's exporter. Metric names and units follow the Prometheus conventions. */
 export async function openSdkMetrics(): Promise<SdkMetrics> {
-  // The SDK takes no 0 for "any port".
+  // The SDK does not accept port 0 to mean "any port".
   const port = await freePort();
   return {
     port,
@@ -36,7 +36,7 @@ export async function openSdkMetrics(): Promise<SdkMetrics> {
         });
         return await body.text();
       } catch (error) {
-        return `# metrics of Temporal's SDK cannot be read: ${String(error).replaceAll('\n', ' ')}\n`;
+        return `# cannot read the Temporal SDK metrics: ${String(error).replaceAll('\n', ' ')}\n`;
       }
     },
   };

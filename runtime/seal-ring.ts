@@ -5,12 +5,12 @@ import { openRing } from './ring.js';
 import type { Ring } from './ring.js';
 
 /**
- * Opens the ring of seal keys, from a file or from the installation's Secret, and waits until it can be read: without
- * it no program can tell a genuine task from a forged one, so none is ready.
+ * Opens the seal keyring from a file or from the installation's Secret, and waits until it can be read. Without it, a
+ * component cannot distinguish genuine tasks from forged ones, so it is not ready.
  *
- * @param options.file absent: the Secret
- * @param options.parse makes keys from the entries; throws when they are no keys
- * @param options.onWait called with what is missing meanwhile
+ * @param options.file if undefined, the Secret is used
+ * @param options.parse converts the entries to keys, and throws if they are invalid
+ * @param options.onWait called with the reason while waiting
  */
 export function openSealRing<T>(options: {
   file: string | undefined;
@@ -23,11 +23,11 @@ export function openSealRing<T>(options: {
   return openRing({
     read: async () => parse(await (file === undefined ? secret() : readEntries(file))),
     onWait: (error) => {
-      log.warn({ err: error }, 'the keys of seals cannot be read; trying again');
-      onWait(`keys of seals: ${errorMessage(error)}`);
+      log.warn({ err: error }, 'cannot read the seal keys; retrying');
+      onWait(`seal keys: ${errorMessage(error)}`);
     },
     onFault: (error) => {
-      log.error({ err: error }, 'the keys of seals cannot be read again: those read before stay in use');
+      log.error({ err: error }, 'cannot reload the seal keys; continuing with the previous keys');
     },
   });
 }

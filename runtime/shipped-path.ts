@@ -8,7 +8,7 @@ export function displayPath(path: string): string {
 }
 
 /**
- * Where a file of the package is, for messages. `deploy/crds` is `node_modules/drover/deploy/crds` in a project that
- * depends on Drover, and an absolute path after a global install.
+ * Returns the path of a packaged file, for messages. For example, `deploy/crds` becomes
+ * `node_modules/drover/deploy/crds` in a project that depends on Drover, and an absolute path after a global install.
  */
 export const shippedPath = (file: string): string => displayPath(join(packageRoot(), file));

@@ -1,11 +1,11 @@
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 
-/** How often a short activity gives a sign of life; one that is quicker than this gives none. */
+/** Heartbeat interval for short activities. An activity that finishes sooner sends no heartbeat. */
 export const SIGN_OF_LIFE_MS = 1_000;
 
 /**
- * Heartbeats while work is under way: an activity whose process has died is handed to another within seconds, and one that is
- * slow, under load, is not taken for lost.
+ * Sends heartbeats while `work` runs. If the process dies, the activity is retried on another worker within seconds,
+ * while an activity that is only slow under load does not time out.
  */
 export async function withSignsOfLife<T>(context: { heartbeat(): void }, work: () => Promise<T>): Promise<T> {
   const beating = setInterval(() => {
@@ -18,7 +18,7 @@ export async function withSignsOfLife<T>(context: { heartbeat(): void }, work: (
   }
 }
 
-/** The same around every activity of a worker. */
+/** Sends heartbeats during every activity of a worker. */
 export const signsOfLife: ActivityInterceptorsFactory = (context) => ({
   inbound: { execute: (input, next) => withSignsOfLife(context, () => next(input)) },
 });

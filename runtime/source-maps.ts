@@ -1,5 +1,5 @@
 /**
- * Loaded before a program (`node --import`): stack traces name the lines of Drover's own sources. A bundled program has
- * source maps of these alone (`scripts/bundle/programs.ts`).
+ * Preloaded with `node --import` so that stack traces refer to Drover's source lines. Bundles include source maps only
+ * for Drover's own sources (`scripts/bundle/programs.ts`).
  */
 process.setSourceMapsEnabled(true);

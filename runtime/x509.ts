@@ -1,4 +1,4 @@
-/** Certificates and keys, all PEM; keys are in PKCS #8. */
+/** Generates certificates and keys in PEM format. Private keys use PKCS #8. */
 import 'reflect-metadata';
 import { randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -10,7 +10,7 @@ export interface KeyPair {
   key: string;
 }
 
-/** When a certificate is good. */
+/** A certificate's validity period. */
 export interface Validity {
   notBefore: Date;
   notAfter: Date;
@@ -18,27 +18,27 @@ export interface Validity {
 
 /** One certificate to issue. */
 export interface CertificateRequest {
-  /** The user, of a client certificate. */
+  /** For a client certificate, the user name. */
   commonName: string;
-  /** The groups, of a client certificate. */
+  /** For a client certificate, the groups. */
   organizations?: readonly string[];
-  /** DNS names and IP addresses, of a server certificate. */
+  /** For a server certificate, the DNS names and IP addresses. */
   hosts?: readonly string[];
   usage: readonly ('client' | 'server')[];
-  /** It ends with that of the authority at the latest. */
+  /** The end is capped at the CA's expiry. */
   validity: Validity;
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const MAX_SKEW_MS = 60 * 60 * 1000;
 
-/** From now on for a time; a little earlier too, as clocks differ. */
+/** Returns a validity period that starts now, backdated slightly to allow for clock skew. */
 export function validFor(now: Date, lifeMs: number): Validity {
   const skew = Math.min(MAX_SKEW_MS, lifeMs / 10);
   return { notBefore: new Date(now.getTime() - skew), notAfter: new Date(now.getTime() + lifeMs) };
 }
 
-/** Makes an authority that signs certificates, and no other authorities. */
+/** Creates a CA that can sign leaf certificates but not other CAs. */
 export async function makeAuthority(commonName: string, validity: Validity): Promise<KeyPair> {
   const keys = await makeKeys();
   const cert = await x509.X509CertificateGenerator.createSelfSigned({
@@ -83,7 +83,6 @@ export async function issueCertificate(authority: KeyPair, request: CertificateR
   return { cert: pemOf(cert), key: await privatePem(keys) };
 }
 
-/** Makes a pair of keys for signing. */
 export async function makeSigningKeys(): Promise<{ privateKey: string; publicKey: string }> {
   const keys = await makeKeys();
   const spki = await webcrypto.subtle.exportKey('spki', keys.publicKey);
@@ -101,7 +100,7 @@ const alternativeName = (value: string): { type: 'dns' | 'ip'; value: string } =
   value,
 });
 
-// Positive and without a leading zero byte, as DER wants its integers.
+// DER requires a positive integer without a leading zero byte.
 function serialNumber(): string {
   const bytes = randomBytes(16);
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40;

@@ -1,11 +1,14 @@
-/** Where Temporal is, by the standard TEMPORAL_* variables or profile; what is wrong there is said before anybody connects. */
+/**
+ * Reads the Temporal connection settings from the standard TEMPORAL_* variables or profile, and validates them before
+ * connecting.
+ */
 import { loadClientConfigProfile, toClientOptions } from '@temporalio/envconfig';
 import type { ClientConfigProfile, ClientConnectConfig } from '@temporalio/envconfig';
 import { errorMessage } from '../../api/core/errors.js';
 import { checkAuthorities, checkPair, readPem } from '../pem.js';
 import type { Pem } from '../pem.js';
 
-/** Where Temporal is, and how to get in. */
+/** Temporal's address, namespace and credentials. */
 export interface TemporalConfig {
   /** `HOST:PORT`. */
   address: string;
@@ -20,15 +23,15 @@ const DEFAULT_NAMESPACE = 'default';
 type Tls = NonNullable<ClientConfigProfile['tls']>;
 type Source = NonNullable<Tls['clientCert']>;
 
-const CA = { what: 'the CA of Temporal', variable: 'TEMPORAL_TLS_SERVER_CA_CERT' };
-const CERT = { what: 'the client certificate for Temporal', variable: 'TEMPORAL_TLS_CLIENT_CERT' };
-const KEY = { what: 'the client key for Temporal', variable: 'TEMPORAL_TLS_CLIENT_KEY' };
+const CA = { what: 'the Temporal CA certificate', variable: 'TEMPORAL_TLS_SERVER_CA_CERT' };
+const CERT = { what: 'the Temporal client certificate', variable: 'TEMPORAL_TLS_CLIENT_CERT' };
+const KEY = { what: 'the Temporal client key', variable: 'TEMPORAL_TLS_CLIENT_KEY' };
 
 /**
- * Reads the configuration, with certificates and keys.
+ * Reads the configuration, including certificates and keys.
  *
- * @param env default: the process's own
- * @throws Error in one sentence: what is wrong with which variable, and what to do
+ * @param env defaults to the process environment
+ * @throws Error with a one-sentence message that gives the variable, the problem and the fix
  */
 export function readTemporalConfig(env?: Record<string, string>, now = new Date()): TemporalConfig {
   let profile: ClientConfigProfile;
@@ -36,7 +39,7 @@ export function readTemporalConfig(env?: Record<string, string>, now = new Date(
     profile = loadClientConfigProfile(env === undefined ? {} : { overrideEnvVars: env });
   } catch (error) {
     throw new Error(
-      `the configuration of Temporal cannot be read: ${reasonOf(error)}; correct the TEMPORAL_* variables, or the file of TEMPORAL_CONFIG_FILE`,
+      `cannot read the Temporal configuration: ${reasonOf(error)}; correct the TEMPORAL_* variables or the file named by TEMPORAL_CONFIG_FILE`,
       { cause: error },
     );
   }
@@ -52,7 +55,7 @@ function checkTls(tls: Tls, now: Date): void {
   if (clientCert === undefined || clientKey === undefined) {
     const [given, other] = clientCert === undefined ? [KEY, CERT] : [CERT, KEY];
     throw new Error(
-      `${given.what} (${given.variable}_…) is given without ${other.what}: set ${other.variable}_PATH too, or neither`,
+      `${given.what} (${given.variable}_…) is set without ${other.what}: set ${other.variable}_PATH too, or neither`,
     );
   }
   checkPair(read(clientCert, CERT), read(clientKey, KEY), now);

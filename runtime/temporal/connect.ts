@@ -7,10 +7,10 @@ import { namespaceTrouble } from './namespace.js';
 import { explainUnreachable } from './unreachable.js';
 
 /**
- * Connects as the standard TEMPORAL_* variables or profile say, with one connection for client and worker, and sees that
- * the namespace is there.
+ * Connects using the standard TEMPORAL_* variables or profile, and checks that the namespace exists. The client and the
+ * worker share the connection.
  *
- * @throws Error in one sentence: what is wrong, and what to do
+ * @throws Error with a one-sentence message that gives the cause and the fix
  */
 export async function connectToTemporal(): Promise<TemporalConfig & { connection: NativeConnection }> {
   const config = readTemporalConfig();

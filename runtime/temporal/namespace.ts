@@ -4,10 +4,10 @@ const NOT_FOUND = 5;
 const UNAUTHENTICATED = 16;
 
 /**
- * What it means that a namespace could not be described, for people.
+ * Converts an error from describing a namespace into a user-facing message.
  *
- * @returns undefined where it does not show that nothing can be done there: whoever may work in a namespace need not be
- * allowed to describe it
+ * @returns undefined if the error does not prove that the namespace is unusable, because a client can be allowed to use
+ *   a namespace without being allowed to describe it
  */
 export function namespaceTrouble(
   error: unknown,
@@ -16,9 +16,9 @@ export function namespaceTrouble(
   if (!isGrpcServiceError(error)) return undefined;
   switch (Number(error.code)) {
     case NOT_FOUND:
-      return `Temporal at ${address} has no namespace "${namespace}": create it ("temporal operator namespace create --namespace ${namespace}"), or set TEMPORAL_NAMESPACE to one that it has`;
+      return `Temporal at ${address} has no namespace "${namespace}": create it ("temporal operator namespace create --namespace ${namespace}"), or set TEMPORAL_NAMESPACE to an existing one`;
     case UNAUTHENTICATED:
-      return `Temporal at ${address} does not know who asks (${error.details}): set TEMPORAL_API_KEY, or a client certificate, that is good for namespace "${namespace}"`;
+      return `Temporal at ${address} rejected the request as unauthenticated (${error.details}): set TEMPORAL_API_KEY or a client certificate that is valid for namespace "${namespace}"`;
     default:
       return undefined;
   }

@@ -1,6 +1,6 @@
 /**
- * Why a Temporal cannot be reached: the SDK says "transport error" for nearly everything, so the way there is walked once
- * more, step by step.
+ * Diagnoses why Temporal is unreachable. The SDK reports "transport error" for nearly every failure, so this module
+ * repeats the connection step by step.
  */
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
@@ -11,24 +11,24 @@ import type { TemporalConfig } from './config.js';
 const TIMEOUT_MS = 5_000;
 const DEFAULT_PORT = 7233;
 
-/** What a client of HTTP/2 says first: the preface, and empty settings. */
+/** The HTTP/2 client preface, followed by an empty SETTINGS frame. */
 const GREETING = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
   Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
 ]);
-/** Type of a frame of HTTP/2 that a server says first: its settings. */
+/** The type of the HTTP/2 SETTINGS frame, which a server sends first. */
 const SETTINGS = 4;
-/** First byte of a TLS record that is an alert. */
+/** The first byte of a TLS alert record. */
 const TLS_ALERT = 0x15;
 
 const SET_CA =
-  'set TEMPORAL_TLS_SERVER_CA_CERT_PATH to the authority that has signed it; if it is the right one, somebody else answers there';
+  'set TEMPORAL_TLS_SERVER_CA_CERT_PATH to the CA that signed it; if that CA is already set, a different server is responding at this address';
 const CLIENT_PAIR = 'TEMPORAL_TLS_CLIENT_CERT_PATH and TEMPORAL_TLS_CLIENT_KEY_PATH';
 
 /**
- * Finds out why, in words that end with what to do.
+ * Returns the cause of the failure, followed by the fix.
  *
- * @returns undefined where a server of HTTP/2 answers: then it is not the way there
+ * @returns undefined if an HTTP/2 server responds, which means that the connection is not the problem
  */
 export function explainUnreachable(
   { address, connectionOptions }: Pick<TemporalConfig, 'address' | 'connectionOptions'>,
@@ -63,12 +63,12 @@ function placeOf(address: string): { host: string; port: number } {
   };
 }
 
-/** Says the greeting, and looks what comes back: what a server refuses after a handshake, it says only then. */
+/** Sends the HTTP/2 preface and inspects the response. Some rejections arrive only after the TLS handshake. */
 function greet(
   socket: Socket | TLSSocket,
   ready: 'connect' | 'secureConnect',
   options: {
-    /** @param error undefined: the server has closed the connection, or has answered something else */
+    /** @param error undefined if the server closed the connection or sent an unexpected response */
     explain: (error: NodeJS.ErrnoException | undefined) => string | undefined;
     timeoutMs: number;
     address: string;
@@ -82,7 +82,7 @@ function greet(
     };
     socket.setTimeout(timeoutMs, () => {
       end(
-        `nobody answers at ${address} within ${timeoutMs / 1000} s: check TEMPORAL_ADDRESS, and that firewalls and NetworkPolicies let this program out`,
+        `no response from ${address} within ${timeoutMs / 1000} s: check TEMPORAL_ADDRESS, and that firewalls and NetworkPolicies allow egress from this process`,
       );
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
@@ -101,52 +101,52 @@ function greet(
 function explainNetwork({ code }: NodeJS.ErrnoException, address: string): string | undefined {
   switch (code) {
     case 'ECONNREFUSED':
-      return `nobody listens at ${address}: check TEMPORAL_ADDRESS, and that Temporal runs`;
+      return `connection to ${address} refused: check TEMPORAL_ADDRESS, and that Temporal is running`;
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
-      return `the name in ${address} is not known here: check TEMPORAL_ADDRESS`;
+      return `cannot resolve the host name in ${address}: check TEMPORAL_ADDRESS`;
     case 'EHOSTUNREACH':
     case 'ENETUNREACH':
-      return `there is no way to ${address} from here: check TEMPORAL_ADDRESS and the network`;
+      return `no route to ${address}: check TEMPORAL_ADDRESS and the network`;
     default:
       return undefined;
   }
 }
 
-/** Of a connection without TLS. */
+/** Explains the failure of a connection without TLS. */
 const explainPlain = (): string =>
-  'what answers there speaks TLS, or is no Temporal frontend: set TEMPORAL_TLS=true if it has TLS, else check TEMPORAL_ADDRESS';
+  'the server requires TLS or is not a Temporal frontend: set TEMPORAL_TLS=true if it uses TLS, otherwise check TEMPORAL_ADDRESS';
 
 function explainTls(
   error: NodeJS.ErrnoException | undefined,
   { servername, hasClientCertificate }: { servername: string; hasClientCertificate: boolean },
 ): string | undefined {
   const refusesUs = hasClientCertificate
-    ? `the server does not accept the client certificate: see that ${CLIENT_PAIR} are a pair that it knows, and that has not expired`
-    : `the server wants a client certificate: set ${CLIENT_PAIR}`;
+    ? `the server rejected the client certificate: check that ${CLIENT_PAIR} are an unexpired pair that the server trusts`
+    : `the server requires a client certificate: set ${CLIENT_PAIR}`;
   switch (error?.code) {
     case undefined:
       return error === undefined ? refusesUs : undefined;
     case 'CERT_HAS_EXPIRED':
-      return 'the certificate of the server has expired: renew it there';
+      return 'the server certificate has expired: renew it on the server';
     case 'CERT_NOT_YET_VALID':
-      return 'the certificate of the server is not valid yet: see that the clocks here and there are right';
+      return 'the server certificate is not valid yet: check the clocks of this machine and the server';
     case 'ERR_TLS_CERT_ALTNAME_INVALID':
-      return `the certificate of the server is not for "${servername}": set TEMPORAL_TLS_SERVER_NAME to a name that it is for, or correct TEMPORAL_ADDRESS`;
+      return `the server certificate is not valid for "${servername}": set TEMPORAL_TLS_SERVER_NAME to a name in the certificate, or correct TEMPORAL_ADDRESS`;
     case 'UNABLE_TO_GET_ISSUER_CERT':
     case 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY':
     case 'UNABLE_TO_VERIFY_LEAF_SIGNATURE':
     case 'SELF_SIGNED_CERT_IN_CHAIN':
     case 'DEPTH_ZERO_SELF_SIGNED_CERT':
     case 'CERT_SIGNATURE_FAILURE':
-      return `the certificate of the server is signed by no authority that is trusted here: ${SET_CA}`;
+      return `the server certificate is signed by an untrusted CA: ${SET_CA}`;
     case 'ECONNRESET':
     case 'EPIPE':
       return refusesUs;
     default:
       if (/ALERT/.test(error?.code ?? '')) return refusesUs;
       return /^(EPROTO|ERR_SSL_)/.test(error?.code ?? '')
-        ? 'what answers there does not speak TLS: take TEMPORAL_TLS and its certificates away, or correct TEMPORAL_ADDRESS'
+        ? 'the server does not use TLS: unset TEMPORAL_TLS and the certificate variables, or correct TEMPORAL_ADDRESS'
         : undefined;
   }
 }

@@ -3,10 +3,10 @@ import { NO_TRACING } from './tracing.js';
 import type { Tracing } from './tracing.js';
 
 /**
- * Traces of a program, as the standard `OTEL_*` variables ask for them; or all that is wrong with what they ask.
+ * Sets up tracing from the standard `OTEL_*` variables, or returns all problems with them.
  *
- * @param options.program what traces call it, such as `drover-worker`, unless the variables name it otherwise
- * @param options.onTrouble called, at most once a minute, with why spans cannot be sent
+ * @param options.program the service name, such as `drover-worker`, unless the variables override it
+ * @param options.onExportError called at most once a minute with the reason why spans cannot be exported
  */
 export async function openTracing(options: {
   program: string;
@@ -21,7 +21,7 @@ export async function openTracing(options: {
     case 'off':
       return { kind: 'open', tracing: NO_TRACING };
     case 'on': {
-      // Only here: where traces are off, nothing of OpenTelemetry's SDK is read.
+      // Imported lazily so that the OpenTelemetry SDK is not loaded when tracing is off.
       const { createTracing } = await import('./otel.js');
       return {
         kind: 'open',

@@ -1,4 +1,4 @@
-/** Traces by OpenTelemetry's SDK. Loaded only where traces are on. */
+/** Tracing based on the OpenTelemetry SDK. Loaded only when tracing is on. */
 import { hostname } from 'node:os';
 import {
   defaultTextMapGetter,
@@ -25,12 +25,14 @@ import { packageVersion } from '../package-version.js';
 import type { TraceProtocol } from './trace-settings.js';
 import type { OpenSpan, SpanAttributes, SpanKind as Kind, TraceContext, Tracing } from './tracing.js';
 
-/** What a program that has been told to stop may still take to send its last spans, in milliseconds. */
+/** How long to wait for the last spans to be exported at shutdown, in milliseconds. */
 const CLOSE_MS = 5_000;
-/** Time between two messages that spans cannot be sent. */
+/** Minimum interval between reports of export errors. */
 const TROUBLE_MS = 60_000;
 const MAX_TROUBLE_CHARACTERS = 300;
-/** Longest value of an attribute: a name is shorter, and whoever reaches a port may send longer ones. */
+/**
+ * Maximum length of an attribute value. Names are shorter, but any client that reaches a port can send longer values.
+ */
 const MAX_VALUE_CHARACTERS = 300;
 
 const KINDS: Record<Kind, SpanKind> = {
@@ -40,11 +42,11 @@ const KINDS: Record<Kind, SpanKind> = {
 };
 
 /**
- * Sets traces up. Endpoint, headers, certificates, sampler, limits and batches are as the standard variables say, which the
- * SDK reads itself.
+ * Sets up tracing. The SDK reads the endpoint, headers, certificates, sampler, limits and batching from the standard
+ * variables.
  *
- * @param options.program name of the service, unless the variables say another
- * @param options.onTrouble called, at most once a minute, with why spans cannot be sent
+ * @param options.program the service name, unless the variables override it
+ * @param options.onExportError called at most once a minute with the reason why spans cannot be exported
  */
 export async function createTracing(options: {
   program: string;
@@ -68,7 +70,7 @@ export async function createTracing(options: {
     spanLimits: { attributeValueLengthLimit: MAX_VALUE_CHARACTERS },
   });
   const tracer = provider.getTracer('drover', packageVersion());
-  // Of our own rather than the global one: nothing else in the process is to be traced.
+  // Use a private context manager instead of the global one, so that nothing else in the process is traced.
   const contexts = new AsyncLocalStorageContextManager().enable();
 
   return {
@@ -126,7 +128,7 @@ async function exporterOf(protocol: TraceProtocol): Promise<SpanExporter> {
   }
 }
 
-/** Random ids, but for spans that were known before they are told of. */
+/** Generates random IDs, except for spans whose ID was assigned before they are recorded. */
 function createIds(): IdGenerator & { next: (spanId: string) => void } {
   const random = new RandomIdGenerator();
   let known: string | undefined;
@@ -159,7 +161,7 @@ function openSpan(span: Span): { open: OpenSpan; end: () => void } {
   };
   return {
     open,
-    // A span that never ends is told to nobody.
+    // A span that never ends is never exported.
     end: () => {
       if (isTold) span.end();
     },
@@ -171,7 +173,7 @@ function fail(span: Span, type: string): void {
   span.setStatus({ code: SpanStatusCode.ERROR });
 }
 
-/** A word for an error; its message may hold anything. */
+/** Returns a short type for an error. Its message is not used, because it may contain sensitive data. */
 function typeOf(error: unknown): string {
   if (!(error instanceof Error)) return 'Error';
   const { type, reason } = error as { type?: unknown; reason?: unknown };
@@ -192,7 +194,10 @@ function placeOf(span: Span | undefined): TraceContext | undefined {
 const contextOf = (place: TraceContext): Context =>
   propagator.extract(ROOT_CONTEXT, place, defaultTextMapGetter);
 
-/** What the SDK has to say is that spans cannot be sent: that must be known, and must not fill the log. */
+/**
+ * Forwards the SDK's warnings and errors, which are export failures. They are rate-limited so that they do not flood
+ * the log.
+ */
 function tellTrouble(onTrouble: (message: string) => void): void {
   let quietUntil = 0;
   const tell = (message: string): void => {

@@ -1,13 +1,13 @@
 import type { SpanAttributes, Tracing } from './tracing.js';
 
-/** A request as a trace shows it: never its path, query, headers or body, which may hold anything. */
+/** A request as it appears in a trace. The path, query, headers and body are omitted because they may be sensitive. */
 interface TracedRequest {
   name?: string;
   method: string;
   server: string;
 }
 
-/** Sends a request as a step of the trace that the caller is in; outside of any, it is just sent. */
+/** Sends a request in a child span of the current trace. Outside a trace, it just sends the request. */
 type TraceRequest = <T>(
   request: TracedRequest,
   send: (headers: Record<string, string>, answered: (status: number) => void) => Promise<T>,
@@ -15,7 +15,7 @@ type TraceRequest = <T>(
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 };
 
-/** Shows requests over HTTP in traces, with the names that OpenTelemetry's conventions give to what is told of them. */
+/** Traces HTTP requests, with attributes named according to the OpenTelemetry semantic conventions. */
 export const traceRequests =
   (tracing: Tracing): TraceRequest =>
   (request, send) => {

@@ -1,18 +1,17 @@
-/** Traces of what passes through Temporal. How a place in a trace travels in its headers is the contract's business. */
+/** Tracing for Temporal calls. The contract defines how the trace context is encoded in Temporal headers. */
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import type { WorkflowClientInterceptor } from '@temporalio/client';
 import type { Headers } from '@temporalio/common';
 import { droverAttributes } from './tracing.js';
 import type { TraceContext, Tracing } from './tracing.js';
 
-/** The names that Temporal's own interceptors use, so that its users find what they know. */
+/** The same attribute names as in Temporal's own interceptors, which Temporal users already know. */
 const WORKFLOW_ID = 'temporalWorkflowId';
 const RUN_ID = 'run_id';
 const ACTIVITY_ID = 'temporalActivityId';
 
 /**
- * Shows the start of a workflow in the trace that the caller is in, and lets the workflow go on with it. Outside of any
- * trace nothing is added.
+ * Records a workflow start in the current trace and propagates the trace to the workflow. Does nothing outside a trace.
  */
 export function traceStarts(
   tracing: Tracing,
@@ -38,17 +37,17 @@ export function traceStarts(
   };
 }
 
-/** What traces are told of activities. */
+/** Extracts trace data from an activity's headers, input and result. */
 export interface ActivityWords {
-  /** The place in a trace that the headers of an activity carry. */
+  /** Returns the trace context in an activity's headers. */
   placeOf: (headers: Headers) => TraceContext | undefined;
-  /** Names of what an activity is about, by its input. */
+  /** Returns the names of the objects that an activity acts on, based on its input. */
   about: (input: unknown) => Record<string, string>;
-  /** Why what it was about has failed, by its result; undefined where it has not. */
+  /** Returns the failure reason in an activity's result, or undefined if it did not fail. */
   failureOf: (result: unknown) => string | undefined;
 }
 
-/** Shows each attempt of an activity in the trace of its workflow, where that belongs to one. */
+/** Records each activity attempt in its workflow's trace, if the workflow has one. */
 export function traceActivities(tracing: Tracing, words: ActivityWords): ActivityInterceptorsFactory[] {
   if (!tracing.isOn) return [];
   const { placeOf, about, failureOf } = words;

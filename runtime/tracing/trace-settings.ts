@@ -1,12 +1,11 @@
 /**
- * What the standard `OTEL_*` variables say about traces. They are OpenTelemetry's, not ours, and its SDK reads most of them
- * itself: this is when it is loaded at all, and what it would otherwise pass over in silence.
+ * Reads the standard `OTEL_*` variables for tracing. The OpenTelemetry SDK reads most of them itself. This module
+ * decides whether to load the SDK, and reports invalid values that the SDK would silently ignore.
  */
 
-/** How spans are written: the two ways of OTLP over HTTP. */
+/** The two encodings of OTLP over HTTP. */
 export type TraceProtocol = 'http/protobuf' | 'http/json';
 
-/** What is to be done about traces. */
 export type TraceSettings =
   | { kind: 'off' }
   | { kind: 'on'; protocol: TraceProtocol }
@@ -26,15 +25,15 @@ const SAMPLERS = [
 const MAX_SHOWN_CHARACTERS = 100;
 
 /**
- * Reads the variables. Traces are on where an endpoint is named, or `OTEL_TRACES_EXPORTER=otlp`, and OpenTelemetry is not
- * switched off; an empty variable is one that is not set.
+ * Reads the variables. Tracing is on if an endpoint or `OTEL_TRACES_EXPORTER=otlp` is set, and OpenTelemetry is not
+ * disabled. An empty variable counts as unset.
  */
 export function readTraceSettings(env: Environment): TraceSettings {
   const get = (name: string): string | undefined => env[name]?.trim() || undefined;
   if (get('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return { kind: 'off' };
   const exporter = get('OTEL_TRACES_EXPORTER');
   if (exporter === 'none') return { kind: 'off' };
-  // What is said of traces alone wins over what is said of all signals.
+  // Trace-specific variables take precedence over those for all signals.
   const first = (...names: string[]): { name: string; value: string } | undefined => {
     const name = names.find((each) => get(each) !== undefined);
     return name === undefined ? undefined : { name, value: get(name) ?? '' };
@@ -55,7 +54,7 @@ export function readTraceSettings(env: Environment): TraceSettings {
   const said = first('OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL');
   const protocol = said === undefined ? 'http/protobuf' : PROTOCOLS.find((each) => each === said.value);
   if (said !== undefined && protocol === undefined)
-    refuse(said, `${PROTOCOLS.join(' or ')}; collectors take both at a port of their own, usually 4318`);
+    refuse(said, `${PROTOCOLS.join(' or ')}; collectors accept both on their OTLP/HTTP port, usually 4318`);
   const sampler = first('OTEL_TRACES_SAMPLER');
   if (sampler !== undefined && !SAMPLERS.includes(sampler.value))
     refuse(sampler, `one of ${SAMPLERS.join(', ')}`);

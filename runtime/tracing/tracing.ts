@@ -1,49 +1,51 @@
-/** Traces, as the programs use them: without a word of the library that makes them, which is loaded only where they are on. */
+/**
+ * The tracing interface that components use. It does not depend on the tracing library, which is loaded only when
+ * tracing is on.
+ */
 
-/** A place in a trace as it travels: W3C Trace Context. */
+/** A propagated position in a trace, in W3C Trace Context format. */
 export interface TraceContext {
   readonly traceparent: string;
   readonly tracestate?: string;
 }
 
-/** What a span says: names of objects, and what they were asked; never contents. */
+/** Span attributes. They hold object names and operations, never contents. */
 export type SpanAttributes = Readonly<Record<string, string | number | boolean>>;
 
-/** Spans name what they are about as lines of the log do, under a prefix. */
+/** Converts log fields to span attributes with the `drover.` prefix. */
 export const droverAttributes = (fields: Readonly<Record<string, string>>): SpanAttributes =>
   Object.fromEntries(Object.entries(fields).map(([name, value]) => [`drover.${name}`, value]));
 
-/** `server`: something was asked of this program; `client`: it has asked another one. */
+/** `server` is a request that this process handles, and `client` is a request that it sends. */
 export type SpanKind = 'internal' | 'server' | 'client';
 
-/** A span that is to begin. */
 export interface SpanOptions {
   name: string;
   /** Default `internal`. */
   kind?: SpanKind;
   attributes?: SpanAttributes;
-  /** What it goes on from (default: the span that the caller is in; outside of any, a new trace begins). */
+  /** The parent span. Default: the current span, or a new trace if there is none. */
   parent?: TraceContext | undefined;
-  /** When it began, in milliseconds since the epoch (default now). */
+  /** The start time in Unix milliseconds (default: now). */
   startedAt?: number;
 }
 
-/** A span under way. */
+/** A span in progress. */
 export interface OpenSpan {
-  /** What is to go on from it; undefined where traces are off. */
+  /** The context for child spans. Undefined when tracing is off. */
   readonly context: TraceContext | undefined;
   set(attributes: SpanAttributes): void;
   /**
-   * It did not reach its end.
+   * Marks the span as failed.
    *
-   * @param type a word such as a reason or the name of an error: never a message
+   * @param type a short identifier, such as a reason or an error name; never a message
    */
   fail(type: string): void;
-  /** It came to nothing, and is told to nobody. */
+  /** Discards the span so that it is not exported. */
   drop(): void;
 }
 
-/** A span of which everything is known. */
+/** A span that has already ended. */
 export interface WholeSpan {
   name: string;
   kind: SpanKind;
@@ -51,23 +53,23 @@ export interface WholeSpan {
   parent: TraceContext;
   /** 16 hexadecimal digits. */
   spanId: string;
-  /** Milliseconds since the epoch. */
+  /** Unix time in milliseconds. */
   startedAt: number;
   endedAt: number;
-  /** As of {@link OpenSpan.fail}. */
+  /** The error type, as in {@link OpenSpan.fail}. */
   failed?: string;
 }
 
-/** Makes spans. */
+/** Creates spans. */
 export interface Tracing {
   readonly isOn: boolean;
-  /** The place in a trace that the caller is in; undefined outside of any, and where traces are off. */
+  /** The current trace context. Undefined outside a trace or when tracing is off. */
   current(): TraceContext | undefined;
-  /** Works inside a span; where the work throws, the span has failed. */
+  /** Runs `work` in a span, which is marked as failed if `work` throws. */
   inSpan<T>(options: SpanOptions, work: (span: OpenSpan) => Promise<T>): Promise<T>;
-  /** Tells of a span that is over. */
+  /** Records a span that has already ended. */
   record(span: WholeSpan): void;
-  /** Sends what is left, for at most five seconds. */
+  /** Flushes the remaining spans, waiting at most five seconds. */
   close(): Promise<void>;
 }
 
@@ -78,7 +80,7 @@ const NO_SPAN: OpenSpan = {
   drop: () => undefined,
 };
 
-/** Traces are off: nothing but the work is done. */
+/** The no-op implementation, used when tracing is off. */
 export const NO_TRACING: Tracing = {
   isOn: false,
   current: () => undefined,

@@ -1,7 +1,7 @@
 import type { InjectedSinks } from '@temporalio/worker';
 import type { TraceContext, Tracing } from './tracing.js';
 
-/** What workflow code tells of a workflow that has ended. */
+/** The data that workflow code reports when a workflow ends. */
 interface EndedWorkflow {
   parent: TraceContext;
   spanId: string;
@@ -11,8 +11,8 @@ interface EndedWorkflow {
 }
 
 /**
- * Makes spans of workflows from what workflow code tells. Needed where traces are off too: a workflow that was begun with
- * them tells of its end all the same.
+ * Creates workflow spans from the data that workflow code reports. The sink is needed even when tracing is off, because
+ * a workflow that started with tracing on still reports its end.
  */
 export const workflowSinks = (
   tracing: Tracing,
