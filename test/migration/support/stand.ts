@@ -76,7 +76,7 @@ export async function openStand(
     ...hubs,
     dataDir,
     endpoints,
-    revive,
+    revive: revive,
     processOf,
     temporal: new Client({ connection, dataConverter: compressingConverter() }),
     /** Creates clusters and returns their names. */
