@@ -111,7 +111,7 @@ export async function createWorld(clusters: Record<string, Knobs>, lagMs = () =>
     ...apis,
     clock,
     encrypt,
-    judge,
+    judge: judge,
     names: Object.keys(clusters),
     agents: { source: agentOf('source'), target: agentOf('target') },
     setKnobs(name: string, values: Knobs): void {
