@@ -493,7 +493,7 @@ describe('Apply', () => {
     await second.capture();
     expect(await second.run()).toMatchObject({
       kind: 'succeeded',
-      message: containing('took away what this action had set before and no longer names: data.b'),
+      message: containing("took away fields that this action set earlier and no longer specifies: data.b"),
     });
     expect((await get('narrowed'))?.data).toEqual({ a: '2' });
     expect(await second.undo()).toMatchObject({ kind: 'succeeded' });

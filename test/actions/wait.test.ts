@@ -68,7 +68,7 @@ describe('a wait for an object', () => {
     expect(await wait('three', { jsonPath: '.data.state', value: 'yes' }, 1000).run()).toMatchObject({
       kind: 'failed',
       reason: 'Timeout',
-      message: `ConfigMap ${bench.namespace}/three was not as it should be within 1s: .data.state is "yes" (it is "no")`,
+      message: `ConfigMap ${bench.namespace}/three did not meet the condition within 1s: .data.state is "yes" (it is "no")`,
       effect: 'None',
     });
     expect(await wait('four', { condition: 'object.data.x == "1"' }, 1000).run()).toMatchObject({

@@ -89,7 +89,7 @@ describe('a failover', () => {
     const feed = await application('a');
     const done = await run('shop', [move(feed, ['a'], ['b']), promote(feed, 'b')]);
     expect(done.status).toMatchObject({ phase: 'Succeeded' });
-    expect(actionAt(done, 0, 0, 0)?.message).toContain(`seen ready in ${rig.binding('b')} itself`);
+    expect(actionAt(done, 0, 0, 0)?.message).toContain(`verified ready in ${rig.binding('b')}`);
     await pollUntilEqual(() => modeIn('b', feed), 'active');
     expect(await modeIn('a', feed)).toBeUndefined();
 

@@ -479,7 +479,7 @@ describe('a cluster that cannot be looked into', () => {
     expect(result).toMatchObject({
       kind: 'succeeded',
       message: containing(
-        `seen ready in ${rig.binding('a')} itself; not looked into ${rig.binding('b')}: it has no Secret`,
+        `verified ready in ${rig.binding('a')}; not verified in ${rig.binding('b')}: it has no Secret`,
       ),
     });
     await base.undo();

@@ -349,7 +349,7 @@ describe('totalTimeout', () => {
     expect(outcome).toMatchObject({
       phase: 'Failed',
       reason: 'TotalTimeout',
-      message: 'totalTimeout 10s is used up after 1 attempt (last: answered 503)',
+      message: "totalTimeout 10s expired after 1 attempt (last: answered 503)",
     });
   });
 
@@ -416,7 +416,7 @@ describe('interruptions', () => {
     expect(await running).toEqual({
       phase: 'Failed',
       reason: 'Cancelled',
-      message: 'cancelled while it ran: x waits',
+      message: "cancelled while running: x waits",
       outputs,
       effect: 'Unknown',
       round: 0,
@@ -483,7 +483,7 @@ describe('interruptions', () => {
     const remains = (): AttemptResult => ({
       kind: 'interrupted',
       effect: 'Unknown',
-      message: 'Job shop/j did not end within 2s',
+      message: "Job shop/j did not finish within 2s",
       unsettled: true,
       isFinal: true,
     });
@@ -491,7 +491,7 @@ describe('interruptions', () => {
     const ended = expect(running).rejects.toMatchObject({
       type: 'TimeoutUnsettled',
       nonRetryable: true,
-      message: 'Job shop/j did not end within 2s',
+      message: "Job shop/j did not finish within 2s",
     });
     await vi.advanceTimersByTimeAsync(2000);
     await ended;

@@ -63,13 +63,13 @@ describe('targets', () => {
   it('name what is missing', async () => {
     expect(await open(home(), {}, { name: 'site-c' })).toMatchObject({
       reason: 'SecretNotFound',
-      message: 'Secret plans/site-c, which target.kubeconfigSecretRef names, does not exist; create it',
+      message: "Secret plans/site-c, referenced by target.kubeconfigSecretRef, does not exist; create it",
     });
     const ref = { name: 'site-b', key: 'other' };
     expect(await open(home(), {}, ref)).toMatchObject({
       reason: 'SecretNotFound',
       message:
-        'Secret plans/site-b has no key "other", which target.kubeconfigSecretRef names; it has kubeconfig',
+        "Secret plans/site-b has no key \"other\", referenced by target.kubeconfigSecretRef; it has kubeconfig",
     });
   });
 

@@ -301,7 +301,7 @@ describe('answers', () => {
     expect(await send({ url }, { signal })).toMatchObject({
       kind: 'interrupted',
       effect: 'Unknown',
-      message: `GET ${url}/ has not finished its answer`,
+      message: `GET ${url}/ has not finished responding`,
       outputs: { httpResponse: { statusCode: 200 } },
     });
     await expect.poll(() => closed, { timeout: 10_000 }).toBe(1);

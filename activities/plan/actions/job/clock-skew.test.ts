@@ -121,7 +121,7 @@ describe.each([
     const { result, said } = await settled(5, 'cancelled');
     expect(result).toMatchObject({ kind: 'retry', reason: 'PodsRemain' });
     expect(said[0]).toBe(
-      'Job shop/j is gone, its action was cancelled; waits until its pods are gone: pod shop/a on node n1',
+      "Job shop/j is gone, its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1",
     );
     expect((await settled(15, 'stageEnded')).result).toMatchObject({
       kind: 'failed',

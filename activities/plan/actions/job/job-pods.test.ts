@@ -77,7 +77,7 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     const { end, said } = await wait([[pod('a', 'Running', 0), pod('b', 'Failed')], []]);
     expect(end).toEqual({ kind: 'quiet' });
     expect(said).toEqual([
-      'Job shop/j was deleted because its action was cancelled; waits until its pods are gone: pod shop/a on node n1',
+      "Job shop/j was deleted because its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1",
     ]);
   });
 
@@ -125,7 +125,7 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     expect(await wait([away, [pod('a', 'Running', 0)], [pod('a', 'Failed', 0)]])).toMatchObject({
       end: { kind: 'quiet' },
       looks: 3,
-      said: [expect.stringContaining('cannot be looked at: away'), expect.stringContaining('pod shop/a')],
+      said: [expect.stringContaining("cannot be read: away"), expect.stringContaining('pod shop/a')],
     });
   });
 
@@ -157,18 +157,18 @@ describe('what has become of a Job [F9]', () => {
     ],
     [
       { kind: 'timedOut', timeoutMs: 300_000 },
-      'was deleted because it did not end within 5m0s',
-      'is gone, it did not end within 5m0s',
+      "was deleted because it did not finish within 5m0s",
+      "is gone, it did not finish within 5m0s",
     ],
     [
       { kind: 'interrupted' },
       'was deleted because its action ended without an answer',
-      'is gone, its action ended without an answer',
+      "is gone, its action ended without a result",
     ],
     [
       { kind: 'stageEnded' },
       'was deleted because its stage was ended from outside',
-      'is gone, its stage was ended from outside',
+      "is gone, its stage was terminated externally",
     ],
     [{ kind: 'undone' }, 'was deleted to undo its action', 'is gone, its action is undone'],
     [
@@ -178,8 +178,8 @@ describe('what has become of a Job [F9]', () => {
     ],
     [
       { kind: 'disappeared' },
-      'was deleted by somebody else, or by a time limit',
-      'was deleted by somebody else, or by a time limit',
+      "was deleted by another client or by its TTL",
+      "was deleted by another client or by its TTL",
     ],
     [{ kind: 'unknown' }, 'was deleted', 'is gone'],
   ])('is said for $kind', (cause, deleted, gone) => {

@@ -42,7 +42,7 @@ describe('what keeps the pods of a Job from running [F13] [S3.28]', () => {
     [
       'the kubelet, of an image',
       { phase: 'Pending', containerStatuses: [waiting('ErrImagePull', 'no such host')] },
-      'pod j-1, container c waits: ErrImagePull: no such host',
+      "pod j-1, container c is waiting: ErrImagePull: no such host",
     ],
     [
       'the kubelet, of an init container',
@@ -51,7 +51,7 @@ describe('what keeps the pods of a Job from running [F13] [S3.28]', () => {
         initContainerStatuses: [waiting('CrashLoopBackOff')],
         containerStatuses: [waiting('PodInitializing')],
       },
-      'pod j-1, container c waits: CrashLoopBackOff',
+      "pod j-1, container c is waiting: CrashLoopBackOff",
     ],
   ])('is said by %s, while it waits and when it ends', async (_who, status, said) => {
     const kube = api([podOf({ phase: 'Succeeded' }), podOf(status)]);
