@@ -1,4 +1,4 @@
-/** Writes what the chart renders to: the kustomize base, and the renders that tests compare with. `npm run chart`. */
+/** `npm run chart`: renders the chart into the kustomize base and the golden files that tests compare against. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

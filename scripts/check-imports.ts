@@ -1,4 +1,4 @@
-/** `npm run imports`: draws the rooms, and fails where an import is not allowed or files import each other. */
+/** `npm run imports`: prints the imports between folders, and fails on a forbidden import or an import cycle. */
 import { faultsOf, foldersOf, partOf, readImports, readTables } from './import-graph.js';
 import type { Imports } from './import-graph.js';
 
@@ -7,13 +7,13 @@ const tables = await readTables(root);
 const imports = readImports(root, foldersOf(tables));
 const { arrows, cycles } = faultsOf(imports, tables);
 process.stdout.write(`${drawing(imports)}\n`);
-process.stdout.write(`${arrows.length} arrows that the tables do not allow\n`);
+process.stdout.write(`${arrows.length} forbidden imports\n`);
 for (const arrow of arrows) process.stdout.write(`  ${arrow}\n`);
-process.stdout.write(`${cycles.length} circles\n`);
+process.stdout.write(`${cycles.length} import cycles\n`);
 for (const circle of cycles) process.stdout.write(`  ${circle.join(', ')}\n`);
 process.exitCode = arrows.length + cycles.length > 0 ? 1 : 0;
 
-/** A line for each part: how many files it has, and which parts they import, how often. */
+/** Returns one line per folder: its number of files, the folders that they import, and how often. */
 function drawing(all: Imports): string {
   const parts = new Map<string, { files: number; to: Map<string, number> }>();
   for (const [file, found] of all) {

@@ -87,7 +87,7 @@ function fail(message) {
   process.exit(3);
 }
 
-/** One build at a time; a lock whose holder has died is taken over. */
+/** Allows one build at a time. A lock whose holder has died is taken over. */
 function lock() {
   const file = join(root, 'node_modules', '.drover-build.lock');
   const release = () => rmSync(file, { force: true });
@@ -107,7 +107,7 @@ function lock() {
 function isAbandoned(file) {
   try {
     const pid = Number(readFileSync(file, 'utf8'));
-    // Just made and not written yet: give its maker a moment.
+    // The lock file was just created and is still empty, so give its owner time to write the PID.
     if (pid === 0) return Date.now() - statSync(file).mtimeMs > 10_000;
     process.kill(pid, 0);
     return false;

@@ -1,11 +1,11 @@
-/** Which part of the code imports which, and what of it the tables of the house do not allow. */
+/** Builds the import graph and checks it against the rules in `import-boundaries.js`. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { childrenOf, isNode, parse } from './syntax.js';
 import type { SyntaxNode } from './syntax.js';
 
-/** Files by path from the root, with the paths that they import, types too. */
+/** Each file, by its path from the root, with the paths that it imports, including type imports. */
 export type Imports = ReadonlyMap<string, readonly string[]>;
 
 /** The exports of `import-boundaries.js`. */
@@ -16,25 +16,24 @@ export interface Tables {
   explainForbiddenImport: (from: string, to: string) => string | undefined;
 }
 
-/** What is wrong with the house. */
 export interface Faults {
-  /** Imports that the tables do not allow, as `from → to`. */
+  /** The forbidden imports, as `from → to`. */
   arrows: string[];
-  /** Files that import each other, the ones of a circle together. */
+  /** The files of each import cycle. */
   cycles: string[][];
 }
 
-/** The tables, as lint reads them. */
+/** Loads the same rules that the linter uses. */
 export async function readTables(root: string): Promise<Tables> {
   return (await import(pathToFileURL(join(root, 'import-boundaries.js')).href)) as Tables;
 }
 
-/** The folders that the tables speak of. */
+/** Returns the top-level folders that the rules cover. */
 export const foldersOf = ({ ALLOWED_IMPORTS }: Tables): string[] => [
   ...new Set(Object.keys(ALLOWED_IMPORTS).map((room) => room.split('/')[0] ?? '')),
 ];
 
-/** All source files under these folders, without tests and what only tests use. */
+/** Reads the imports of all source files under these folders, excluding tests and test helpers. */
 export function readImports(root: string, folders: readonly string[]): Imports {
   const files = folders.flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
@@ -51,7 +50,7 @@ export function readImports(root: string, folders: readonly string[]): Imports {
   );
 }
 
-/** Judges imports by the tables. */
+/** Finds forbidden imports and import cycles. */
 export function faultsOf(imports: Imports, tables: Tables): Faults {
   return {
     arrows: [...imports].flatMap(([file, found]) => arrowsOf(file, found, tables)),
@@ -59,14 +58,17 @@ export function faultsOf(imports: Imports, tables: Tables): Faults {
   };
 }
 
-/** The part of the house that a file belongs to: its room, and the folder in it. */
+/**
+ * Returns the folder that a file is grouped under: its top-level folder plus one subfolder, or two in `client` and
+ * `components`.
+ */
 export function partOf(file: string): string {
   const [room = '', ...rest] = file.split('/');
   const depth = ['client', 'components'].includes(room) ? 2 : 1;
   return [room, ...rest.slice(0, -1).slice(0, depth)].join('/');
 }
 
-/** What is imported and exported on, types too: `import`, `export … from`, `import()`. */
+/** Collects the specifiers of `import`, `export … from` and `import()`, including type imports. */
 function sourcesIn(node: SyntaxNode): string[] {
   const own = isNode(node.source) && typeof node.source.value === 'string' ? [node.source.value] : [];
   return [...own, ...childrenOf(node).flatMap(sourcesIn)];
@@ -75,7 +77,7 @@ function sourcesIn(node: SyntaxNode): string[] {
 const arrowsOf = (file: string, found: readonly string[], tables: Tables): string[] =>
   found.filter((to) => tables.explainForbiddenImport(file, to) !== undefined).map((to) => `${file} → ${to}`);
 
-/** Circles of files, by Tarjan's algorithm: strongly connected components of more than one. */
+/** Finds import cycles with Tarjan's algorithm: strongly connected components with more than one file. */
 function cyclesOf(imports: Imports): string[][] {
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();

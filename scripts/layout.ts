@@ -1,5 +1,5 @@
 /**
- * Lays out what the image holds under /app. `deploy/Dockerfile` calls it:
+ * Assembles the image's /app directory. `deploy/Dockerfile` calls it:
  *
  *     node dist/scripts/layout.js --arch amd64|arm64 --to FOLDER
  */
@@ -7,14 +7,14 @@ import { parseArgs } from 'node:util';
 import { packageRoot } from '../runtime/package-root.js';
 import { layOut } from './layout/programs.js';
 
-/** Architectures as builders of images name them, and as Node does. */
+/** Maps the architecture names of image builders to those of Node. */
 const ARCHITECTURES: Readonly<Record<string, 'x64' | 'arm64'>> = { amd64: 'x64', arm64: 'arm64' };
 
 const { values } = parseArgs({ options: { arch: { type: 'string' }, to: { type: 'string' } } });
 const arch = ARCHITECTURES[values.arch ?? ''];
 if (arch === undefined || values.to === undefined) {
   console.error(
-    `--arch ${values.arch ?? ''}: amd64 or arm64; --to ${values.to ?? ''}: a folder; both are needed`,
+    `both --arch (amd64 or arm64) and --to (a directory) are required; got --arch "${values.arch ?? ''}" and --to "${values.to ?? ''}"`,
   );
   process.exit(2);
 }

@@ -1,6 +1,6 @@
 /**
- * Breaks one promise at a time in a copy of the source, and looks whether something notices: `npm run mutation-check`.
- * `npm run mutation-check -- NAME…` breaks only those. Ends with 1 when a break goes unnoticed.
+ * `npm run mutation-check` breaks one guarantee at a time in a copy of the source, and checks that a test detects it.
+ * `npm run mutation-check -- NAME…` runs only the named mutations. Exits with 1 if a mutation survives.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ const MUTATIONS = [
   ...OF_COMPATIBILITY,
 ];
 
-/** A copy of all that is versioned or about to be. */
+/** Copies all tracked files, and untracked files that are not ignored, to a temporary directory. */
 function copySource(): string {
   const root = mkdtempSync(join(tmpdir(), 'drover-mutation-'));
   const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
@@ -37,7 +37,7 @@ function copySource(): string {
   return root;
 }
 
-/** Applies a mutation, and gives back by which it is undone. */
+/** Applies a mutation and returns a function that undoes it. */
 function mutate(root: string, { name, edits }: Mutation): () => void {
   const originals = new Map<string, string>();
   for (const { file, from, to } of edits) {
@@ -46,7 +46,7 @@ function mutate(root: string, { name, edits }: Mutation): () => void {
     if (!originals.has(path)) originals.set(path, source);
     if (source.split(from).length !== 2) {
       throw new Error(
-        `mutation "${name}": ${file} does not have exactly one ${JSON.stringify(from)}; bring scripts/mutations up to date`,
+        `mutation "${name}": ${file} does not contain ${JSON.stringify(from)} exactly once; update scripts/mutations`,
       );
     }
     writeFileSync(
@@ -59,7 +59,7 @@ function mutate(root: string, { name, edits }: Mutation): () => void {
   };
 }
 
-/** Runs a program; resolves to its exit code. */
+/** Runs a command and resolves to its exit code. */
 function run(root: string, program: string, args: readonly string[]): Promise<number> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
@@ -74,9 +74,9 @@ const bin = (name: string): string => join('node_modules', '.bin', name);
 
 async function build(root: string): Promise<void> {
   if ((await run(root, bin('tsc'), ['-p', 'tsconfig.build.json'])) !== 0) {
-    throw new Error('the broken source does not compile: a mutation must change what it does only');
+    throw new Error('the mutated source does not compile: a mutation must change only behavior');
   }
-  if ((await run(root, process.execPath, ['dist/scripts/bundle.js'])) !== 0) throw new Error('no bundle');
+  if ((await run(root, process.execPath, ['dist/scripts/bundle.js'])) !== 0) throw new Error('bundling failed');
 }
 
 async function notices(root: string, guard: Guard): Promise<boolean> {
@@ -99,7 +99,7 @@ async function notices(root: string, guard: Guard): Promise<boolean> {
       );
     case 'faults': {
       await build(root);
-      if ((await run(root, bin('tsc'), ['-p', 'tsconfig.faults.json'])) !== 0) throw new Error('no harness');
+      if ((await run(root, bin('tsc'), ['-p', 'tsconfig.faults.json'])) !== 0) throw new Error('the fault harness does not compile');
       return (await run(root, process.execPath, ['dist/test/faults/main.js', ...guard.args])) === 1;
     }
   }
@@ -109,7 +109,7 @@ const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !MUTATIONS.some((mutation) => mutation.name === name));
 if (unknown.length > 0) {
   console.error(
-    `no mutation "${unknown.join('", "')}"; there are: ${MUTATIONS.map(({ name }) => name).join(', ')}`,
+    `no mutation "${unknown.join('", "')}"; available mutations: ${MUTATIONS.map(({ name }) => name).join(', ')}`,
   );
   process.exit(2);
 }
@@ -122,15 +122,15 @@ try {
     const restore = mutate(root, mutation);
     for (const guard of mutation.guards) {
       const who = guard.kind === 'faults' ? `faults ${guard.args.join(' ')}` : guard.files.join(', ');
-      console.log(`\n── ${mutation.name}: ${mutation.breaks}; looked for by ${who}`);
+      console.log(`\n── ${mutation.name}: ${mutation.breaks}; checked by ${who}`);
       const noticed = await notices(root, guard);
       if (!noticed) survived += 1;
-      lines.push(`${noticed ? 'noticed     ' : 'NOT NOTICED '} ${mutation.name.padEnd(14)} by ${who}`);
+      lines.push(`${noticed ? 'detected    ' : 'SURVIVED    '} ${mutation.name.padEnd(14)} by ${who}`);
     }
     restore();
   }
 } finally {
   rmSync(root, { recursive: true, force: true });
 }
-console.log(`\n${lines.join('\n')}\n\n${survived} not noticed`);
+console.log(`\n${lines.join('\n')}\n\n${survived} survived`);
 process.exit(survived === 0 ? 0 : 1);

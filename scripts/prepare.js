@@ -38,11 +38,12 @@ run(root, process.execPath, 'dist/scripts/declarations.js');
 if (globalFolder !== undefined) installDependencies(globalFolder);
 
 /**
- * Works around a fault of `npm install -g GIT_URL`. To get the build tools, npm runs `npm install` in its temporary clone, and
- * that command inherits `-g`. So it installs no build tools, and replaces the package's global folder, with the dependencies
- * that are in it already, by a link to the clone. npm then deletes the clone and reports success.
+ * Works around a bug in `npm install -g GIT_URL`. To get the build tools, npm runs `npm install` in its temporary
+ * clone, and that command inherits `-g`. It therefore installs no build tools, and replaces the package's global
+ * directory, including the dependencies already in it, with a link to the clone. npm then deletes the clone and reports
+ * success.
  *
- * @returns the global folder, made an empty directory again; undefined for every other kind of installation
+ * @returns the global directory, recreated empty; undefined for every other kind of installation
  */
 function reclaimGlobalFolder() {
   const prefix = process.env.npm_config_global_prefix;
@@ -56,7 +57,7 @@ function reclaimGlobalFolder() {
 
 /** npm unpacks the package itself into the folder afterwards. */
 function installDependencies(folder) {
-  // npm may have gone on unpacking into it, so some packages there are incomplete.
+  // npm may have continued unpacking into the directory, so some packages there are incomplete.
   rmSync(join(folder, 'node_modules'), { recursive: true, force: true });
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies }));
   npm(folder, 'install', '--no-package-lock');

@@ -1,12 +1,12 @@
 /**
- * Makes a release in `dist/release/<version>`:
+ * Builds a release in `dist/release/<version>`:
  *
- *     npm run release:dry                            everything, signed with a key that nobody keeps
+ *     npm run release:dry                            everything, signed with a throwaway key
  *     npm run release:dry -- --to DIR --only linux-amd64
  *     npm run release -- --tag v1.2.3 --url https://…/download/v1.2.3 --homepage https://… --image ghcr.io/OWNER/drover
  *
- * What has to be true of a tree that is released is looked at first: a dry run tells it and goes on, a release ends with 1.
- * DROVER_RELEASE_KEY holds the key that signs, as PEM.
+ * The release preconditions are checked first. If one fails, a dry run reports it and continues, and a release exits
+ * with 1. DROVER_RELEASE_KEY holds the signing key in PEM format.
  */
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -18,7 +18,7 @@ import { openSigningKey, throwawayKey } from './release/minisign.js';
 import { problemsOf } from './release/state.js';
 import { readCommit, readTree } from './release/tree.js';
 
-/** Stands in the krew manifest of a dry run. */
+/** The placeholder URL in the krew manifest of a dry run. */
 const NOWHERE = 'https://drover.invalid';
 const USAGE_ERROR = 2;
 
@@ -42,7 +42,7 @@ function refuse(message: string, code: number): never {
 
 const unknown = (values.only ?? []).find((name) => TARGETS.every((target) => target.name !== name));
 if (unknown !== undefined)
-  refuse(`--only ${unknown}: it is none of ${TARGETS.map(({ name }) => name).join(', ')}`, USAGE_ERROR);
+  refuse(`--only ${unknown}: must be one of ${TARGETS.map(({ name }) => name).join(', ')}`, USAGE_ERROR);
 if (
   !dry &&
   (tag === undefined ||
@@ -57,11 +57,11 @@ if (
 const imageProblem = values.image === undefined ? undefined : validateRepository(values.image);
 if (imageProblem !== undefined) refuse(`--image ${imageProblem}`, USAGE_ERROR);
 const pem = process.env.DROVER_RELEASE_KEY;
-if (!dry && !pem) refuse('a release needs the key that signs, in DROVER_RELEASE_KEY', USAGE_ERROR);
+if (!dry && !pem) refuse('a release needs the signing key in DROVER_RELEASE_KEY', USAGE_ERROR);
 
 const root = packageRoot();
 const to = values.to === undefined ? undefined : resolve(values.to);
-// Paths of what builds the manual are relative to where it runs.
+// The manual's build uses paths relative to the working directory.
 process.chdir(root);
 const tree = await readTree(root, tag);
 const problems = problemsOf(tree);

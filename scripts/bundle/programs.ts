@@ -1,6 +1,6 @@
 /**
- * Puts each program into one file: a program that loads its two thousand modules one by one spends more than half of its
- * start on finding and compiling what it never calls.
+ * Bundles each component into one file. Loading two thousand modules one by one would spend more than half of the
+ * startup time on resolving and compiling code that is never called.
  */
 import { readFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
@@ -9,7 +9,7 @@ import { rolldown, type OutputChunk, type Plugin } from 'rolldown';
 import { type InstalledPackage, packageOf, packageOfFile, requireDependencies } from '../layout/packages.js';
 import { temporalWorkerPaths, UNUSED_WORKER_MODULES, WORKFLOW_THREAD_ENTRY } from './temporal-worker.js';
 
-/** Programs by the name of their file in `dist/programs/`, and the compiled module that each begins with. */
+/** The compiled entry module of each component, by its file name in `dist/programs/`. */
 export const PROGRAMS = {
   'crd-bridge': 'crd-bridge/main.js',
   worker: 'worker/main.js',
@@ -35,8 +35,8 @@ export const LIBRARIES = {
 } as const;
 
 /**
- * Modules that packages load when they are loaded, that nobody here calls, and that take long: they are empty in a bundle.
- * The cookies of undici look at Node's own `Headers`, and with that alone Node loads an undici of its own.
+ * Slow modules that dependencies load eagerly but Drover never calls. They are replaced with empty modules. undici's
+ * cookies module accesses Node's own `Headers`, which alone makes Node load its built-in copy of undici.
  */
 const NEVER_CALLED = [
   /node_modules[/]undici[/]lib[/]web[/]cookies[/]index\.js$/,
@@ -46,14 +46,18 @@ const NEVER_CALLED = [
 ];
 
 /**
- * What stays in `node_modules`, and so is in `dependencies`. Temporal's SDK loads its native part and the failure converter by
- * path, `source-map` its WebAssembly, and each of the SDK's packages must be loaded only once.
+ * Packages that stay in `node_modules` and are therefore listed in `dependencies`. Temporal's SDK loads its native
+ * module and the failure converter by path, `source-map` loads its WebAssembly by path, and each SDK package must be
+ * loaded only once.
  */
 const EXTERNAL = /^(@temporalio\/(?!worker|envconfig)|@grpc\/|protobufjs|nexus-rpc|source-map$)/;
-/** It needs a few helpers from its own, older copy of `@temporalio/common`, which are bundled with it. */
+/**
+ * `@temporalio/envconfig` needs a few helpers from its own, older copy of `@temporalio/common`, which are bundled with
+ * it.
+ */
 const ENVCONFIG = /node_modules[/]@temporalio[/]envconfig[/]/;
 
-/** Reads modules. Stack traces name the lines of our own sources; the maps of dependencies would only take memory. */
+/** Loads modules, with source maps only for Drover's own code. The maps of dependencies would only waste memory. */
 const sources: Plugin = {
   name: 'sources',
   // Synchronous, because thousands of concurrent reads exceed a container's limit of open files.
@@ -67,21 +71,21 @@ const sources: Plugin = {
   },
 };
 
-/** Packages of a program. */
+/** The packages that a bundle uses. */
 export interface ProgramPackages {
-  /** Those whose code is in its files. */
+  /** The packages whose code is in the bundle. */
   inside: InstalledPackage[];
-  /** Names of those that it finds in `node_modules`. */
+  /** The names of the packages that it loads from `node_modules`. */
   outside: string[];
 }
 
-/** Where the bundler writes the packages of each program. */
+/** The file in which the bundler lists the packages of each bundle. */
 export const PROGRAM_PACKAGES = join('programs', 'packages.json');
 
 /**
- * Bundles all programs and libraries from what the compiler has left in `dist`.
+ * Bundles all components and libraries from the compiler output in `dist`.
  *
- * @returns the size of the first file of each, in bytes; what it loads on demand stands beside it
+ * @returns the size in bytes of each entry file; lazily loaded chunks are written next to it
  */
 export async function bundlePrograms(dist: string): Promise<{ name: string; bytes: number }[]> {
   const targets = [
@@ -119,14 +123,14 @@ async function bundleOne(
         '@platformatic/wasm-utils$': '@platformatic/wasm-utils/bundled',
       },
     },
-    // `paths` in tsconfig.json lead to the sources.
+    // `paths` in tsconfig.json would resolve to the sources.
     tsconfig: false,
     treeshake: {
       moduleSideEffects: [
         { test: /@kubernetes[/]client-node|@platformatic[/]kafka[/]dist[/]registries/, sideEffects: false },
       ],
     },
-    // All modules are read at once: how long one takes says nothing.
+    // All modules are loaded concurrently, so their timings are meaningless.
     checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
     plugins: [sources, temporalWorkerPaths(dist)],
   });

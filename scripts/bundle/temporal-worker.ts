@@ -1,6 +1,6 @@
 /**
- * Bundles `@temporalio/worker` into the programs. As a dependency it would install webpack and swc, which only the build
- * runs. The rest of the SDK stays in `node_modules`.
+ * Bundles `@temporalio/worker` into the components. As a dependency it would install webpack and swc, which only the
+ * build needs. The rest of the SDK stays in `node_modules`.
  */
 import { join } from 'node:path';
 import type { Plugin } from 'rolldown';
@@ -9,7 +9,7 @@ import type { Plugin } from 'rolldown';
 export const WORKFLOW_THREAD_ENTRY =
   '../node_modules/@temporalio/worker/lib/workflow/workflow-worker-thread.js';
 
-/** The SDK's workflow bundler and its debugger support, which programs never call. */
+/** The SDK's workflow bundler and its debugger support, which are never called at runtime. */
 export const UNUSED_WORKER_MODULES =
   /@temporalio[/]worker[/]lib[/](workflow[/]bundler\.js$|debug-replayer[/])/;
 

@@ -3,35 +3,34 @@ import { dirname, join } from 'node:path';
 import { findPrograms } from '../../local/binaries.js';
 import type { Progress } from '../../local/progress.js';
 
-/** Longest time to open Helm: where it cannot be fetched, it is built the first time. */
+/** The timeout for `openHelm`. If Helm cannot be downloaded, the first call builds it. */
 export const MAX_OPEN_MS = 30 * 60_000;
 
-/** How a command has ended. */
 export interface Ended {
   code: number;
   stdout: string;
   stderr: string;
 }
 
-/** Runs Helm, which is found on the PATH, or fetched or built once. */
+/** Runs Helm, which is taken from the PATH, or downloaded or built once. */
 export interface Helm {
-  /** Folder of the program. */
+  /** The directory of the binary. */
   folder: string;
-  /** Runs it with these arguments, whatever it ends with. */
+  /** Runs a command and returns its result, whatever the exit code. */
   run(args: readonly string[], options?: { cwd?: string }): Promise<Ended>;
   /**
-   * Output of a command.
+   * Runs a command and returns its stdout.
    *
-   * @throws Error with what it said when it failed
+   * @throws Error with its stderr if it fails
    */
   output(args: readonly string[], options?: { cwd?: string }): Promise<string>;
 }
 
 /**
- * Opens Helm.
+ * Finds or installs Helm.
  *
- * @param options.home - folder of its caches and settings: those of the user are not read
- * @param options.kubeconfig - file of the cluster that it talks to; absent: it talks to none
+ * @param options.home - the directory for Helm's caches and settings; the user's own are not read
+ * @param options.kubeconfig - the kubeconfig of the target cluster; if absent, Helm has no cluster
  */
 export async function openHelm(options: {
   home: string;
@@ -58,7 +57,7 @@ export async function openHelm(options: {
     run,
     async output(args, settings) {
       const { code, stdout, stderr } = await run(args, settings);
-      if (code !== 0) throw new Error(`helm ${args.join(' ')} ended with ${code}: ${stderr.trim()}`);
+      if (code !== 0) throw new Error(`helm ${args.join(' ')} exited with ${code}: ${stderr.trim()}`);
       return stdout;
     },
   };

@@ -1,4 +1,4 @@
-/** What the chart renders to, as it is kept in the repository. */
+/** The chart renders that are committed to the repository. */
 import type { Helm } from './helm.js';
 
 export const CHART = 'deploy/chart';
@@ -6,12 +6,12 @@ const NAMESPACE = 'drover-system';
 
 /** The kustomize base: the chart with its defaults. */
 export const KUSTOMIZE_BASE = 'deploy/kustomize/drover.yaml';
-/** The same with drover-server on a database. */
+/** The kustomize base with drover-server using a database. */
 const KUSTOMIZE_TERRAFORM = 'deploy/kustomize/terraform/drover.yaml';
-/** The chart with everything switched on, by values beside the render. */
+/** The chart with every feature enabled. Its values file is next to the render. */
 const EVERYTHING = 'test/big/chart/everything';
 export const EVERYTHING_VALUES = `${EVERYTHING}-values.yaml`;
-/** The chart with what excludes something of that. */
+/** The chart with the options that conflict with those in the `everything` values. */
 const OTHERWISE = 'test/big/chart/otherwise';
 export const OTHERWISE_VALUES = `${OTHERWISE}-values.yaml`;
 /** The chart with the Temporal development server and network policies. */
@@ -24,11 +24,11 @@ metadata:
   name: ${NAMESPACE}
 `;
 
-/** What the chart renders to with more arguments. */
+/** Renders the chart with additional Helm arguments. */
 export const rendered = (helm: Helm, ...more: string[]): Promise<string> =>
   helm.output(['template', 'drover', CHART, '--namespace', NAMESPACE, ...more]);
 
-/** All renders that are kept, by path; without the definitions, which are `deploy/crds`. */
+/** Returns all committed renders by path. They omit the CRDs, which are in `deploy/crds`. */
 export async function keptRenders(helm: Helm): Promise<Map<string, string>> {
   const template = (...more: string[]): Promise<string> =>
     rendered(helm, '--set', 'crds.install=false', ...more);
@@ -47,6 +47,6 @@ export async function keptRenders(helm: Helm): Promise<Map<string, string>> {
   ]);
 }
 
-/** What Helm writes about itself would be wrong where Helm has not installed it. */
+/** Removes Helm's labels and comments, which would be wrong for objects that Helm did not install. */
 const withoutHelm = (text: string): string =>
   text.replace(/^( *helm\.sh\/chart: .*| *app\.kubernetes\.io\/managed-by: Helm|# Source: .*)\n/gm, '');

@@ -1,4 +1,4 @@
-/** Bills of materials in the format of CycloneDX. */
+/** Generates software bills of materials (SBOMs) in CycloneDX format. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { InstalledPackage } from './packages.js';
@@ -11,10 +11,10 @@ interface Bill {
 }
 
 /**
- * What npm says of the packages of a tree: those that are bundled are in no folder where a scanner of images would find
- * them.
+ * Generates an SBOM from npm's package data. Image scanners need it, because bundled packages have no directory that
+ * they could find.
  *
- * @param packages - those that are passed on; `all`: those of every program and library
+ * @param packages - the shipped packages, or `all` for those of every component and library
  */
 export async function billOfMaterials(
   root: string,
@@ -27,7 +27,7 @@ export async function billOfMaterials(
   const bill = JSON.parse(stdout) as Bill;
   const shipped = packages === 'all' ? shippedPackages(root).all : packages;
   const kept = new Set(shipped.map(({ name, version }) => `${name}@${version}`));
-  // A name that npm gives to a package of another name is its own here.
+  // A package that is installed under an npm alias matches by either name.
   const components = bill.components
     .filter(({ 'bom-ref': ref, name, version }) => [ref, `${name}@${version}`].some((id) => kept.has(id)))
     // npm marks the bundled packages as optional and for development, which scanners would skip.
@@ -43,7 +43,7 @@ export async function billOfMaterials(
   const dependencies = bill.dependencies
     .filter(({ ref }) => refs.has(ref))
     .map(({ ref, dependsOn = [] }) => ({ ref, dependsOn: dependsOn.filter((other) => refs.has(other)) }));
-  // npm calls the tree by the name of its folder.
+  // npm names the root component after its directory.
   const component = bill.metadata.component && { ...bill.metadata.component, name: 'drover' };
   const metadata = { ...bill.metadata, ...(component !== undefined && { component }) };
   return `${JSON.stringify({ ...bill, metadata, components, dependencies }, null, 2)}\n`;

@@ -1,11 +1,11 @@
-/** The licences under which packages are passed on, whether bundled or beside. */
+/** Generates the license notices of the shipped packages, both bundled and external. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { InstalledPackage } from './packages.js';
 
 const LICENCE = /^(licen[cs]e|notice|copying)/i;
 
-/** One text with the licence of each package; packages with the same text share it. */
+/** Returns one text with the license of each package. Packages with identical text share an entry. */
 export function noticesOf(root: string, packages: readonly InstalledPackage[]): string {
   const byText = new Map<string, string[]>();
   for (const one of packages) {
@@ -13,7 +13,7 @@ export function noticesOf(root: string, packages: readonly InstalledPackage[]): 
     byText.set(text, [...(byText.get(text) ?? []), `${one.name} ${one.version}`]);
   }
   const parts = [...byText].map(([text, names]) => `${names.sort().join(', ')}\n\n${text}`);
-  return ['Drover contains these packages, under these licences:', ...parts.sort()].join(
+  return ['Drover contains these packages, under these licenses:', ...parts.sort()].join(
     `\n\n${'-'.repeat(80)}\n\n`,
   );
 }
@@ -30,5 +30,5 @@ function licenceOf(root: string, { path }: InstalledPackage): string {
     author?: string | { name?: string };
   };
   const by = typeof author === 'string' ? author : author?.name;
-  return [`Licence: ${license ?? 'not stated'}`, ...(by === undefined ? [] : [`Author: ${by}`])].join('\n');
+  return [`License: ${license ?? 'not stated'}`, ...(by === undefined ? [] : [`Author: ${by}`])].join('\n');
 }

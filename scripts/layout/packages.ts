@@ -1,9 +1,8 @@
-/** Packages of `node_modules` that programs need beside them: which they are, and copies of what of them is run. */
+/** Finds the packages in `node_modules` that the bundles load at runtime, and copies their runtime files. */
 import { existsSync, readFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 
-/** A package as it is installed. */
 export interface InstalledPackage {
   name: string;
   version: string;
@@ -11,13 +10,16 @@ export interface InstalledPackage {
   path: string;
 }
 
-/** For which machine, as Node names it: `process.platform` and `process.arch`. */
+/** The target platform, as in `process.platform` and `process.arch`. */
 export interface Platform {
   os: 'linux' | 'darwin';
   arch: 'x64' | 'arm64';
 }
 
-/** Files that nothing runs: types, source maps, prose but for licences, what the native part of the SDK is built from. */
+/**
+ * Files that are not needed at runtime: types, source maps, documentation other than licenses, and the sources of the
+ * SDK's native module.
+ */
 const NEVER_RUN = [
   /\.(d\.[cm]?ts|ts|map|markdown|md|flow)$/,
   /(^|[/\\])@temporalio[/\\][a-z-]+[/\\](src|ts)$/,
@@ -25,7 +27,7 @@ const NEVER_RUN = [
 ];
 const LICENCE = /^(licen[cs]e|notice|copying)/i;
 
-/** The name of the package that a specifier is of. */
+/** Returns the package name in an import specifier. */
 export const packageOf = (specifier: string): string =>
   specifier
     .split('/')
@@ -33,10 +35,10 @@ export const packageOf = (specifier: string): string =>
     .join('/');
 
 /**
- * Packages with all that they depend on, each where Node finds it from the one that needs it. What is optional and not
- * installed is left out.
+ * Returns the packages and their transitive dependencies, resolved as Node resolves them. Optional packages that are
+ * not installed are omitted.
  *
- * @throws Error when one is not installed
+ * @throws Error if a required package is not installed
  */
 export function withDependencies(root: string, names: readonly string[]): InstalledPackage[] {
   const found = new Map<string, InstalledPackage>();
@@ -45,7 +47,7 @@ export function withDependencies(root: string, names: readonly string[]): Instal
     if (folder === undefined) {
       if (isOptional) return;
       throw new Error(
-        `package ${name}, which ${relative(root, from) || 'a program'} needs, is not installed`,
+        `package ${name}, which ${relative(root, from) || 'a bundle'} needs, is not installed`,
       );
     }
     if (found.has(folder)) return;
@@ -59,7 +61,7 @@ export function withDependencies(root: string, names: readonly string[]): Instal
   return [...found.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** @throws Error when something that the package ships imports a package that is not installed with it */
+/** @throws Error if shipped code imports a package that package.json does not list in `dependencies` */
 export function requireDependencies(root: string, specifiers: readonly string[], importer: string): void {
   const { dependencies = {} } = readPackage(root);
   const missing = specifiers.map(packageOf).filter((name) => !(name in dependencies));
@@ -69,7 +71,7 @@ export function requireDependencies(root: string, specifiers: readonly string[],
     );
 }
 
-/** The package that a file of `node_modules` is of. */
+/** Returns the package that a file in `node_modules` belongs to. */
 export function packageOfFile(root: string, file: string): InstalledPackage {
   const path = relative(root, file).split(sep);
   const at = path.lastIndexOf('node_modules') + 1;
@@ -96,7 +98,7 @@ function folderOf(name: string, from: string, root: string): string | undefined 
   }
 }
 
-/** Copies packages into a folder, with what of them is run on a platform, and with their licences. */
+/** Copies the licenses of packages, and the files that they need at runtime on a platform, into a directory. */
 export async function copyPackages(
   packages: readonly InstalledPackage[],
   { root, to, platform }: { root: string; to: string; platform: Platform },
@@ -107,7 +109,7 @@ export async function copyPackages(
     await cp(from, join(to, path), {
       recursive: true,
       filter: (file) => {
-        // A package of its own.
+        // Nested packages are copied separately.
         if (file !== from && basename(file) === 'node_modules') return false;
         if (LICENCE.test(basename(file))) return true;
         if (basename(dirname(file)) === 'releases') return basename(file) === native;
@@ -117,6 +119,6 @@ export async function copyPackages(
   }
 }
 
-/** As the native part of the SDK calls a platform. */
+/** Returns the name that the SDK's native module uses for a platform. */
 const nativeTarget = ({ os, arch }: Platform): string =>
   `${arch === 'x64' ? 'x86_64' : 'aarch64'}-${os === 'linux' ? 'unknown-linux-gnu' : 'apple-darwin'}`;

@@ -1,4 +1,4 @@
-/** Lays out what a machine needs to run programs: their bundles, and of the packages what is outside of these. */
+/** Assembles what a machine needs to run Drover's components: their bundles and their external packages. */
 import { readFileSync } from 'node:fs';
 import { cp, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,19 +8,19 @@ import { noticesOf } from './notices.js';
 import { copyPackages, type InstalledPackage, type Platform } from './packages.js';
 import { shippedPackages } from './shipped.js';
 
-/** Name of a program: of its file in `dist/programs/`. */
+/** The name of a component's file in `dist/programs/`. */
 export type ProgramName = keyof typeof PROGRAMS;
 
-/** Files beside the bundles that programs find from the root of their package. */
+/** Files outside the bundles that the components load relative to the package root. */
 const BESIDE = ['dist/runtime/source-maps.js', 'dist/runtime/encryption/failure-converter.js', 'LICENSE'];
 const OF_WORKER = ['dist/workflow-bundle.js', 'dist/workflow-bundle.encrypted.js'];
 
 /**
- * Lays out programs of a built tree. Whoever unpacks the folder needs Node and nothing else.
+ * Copies components from a built tree into a directory that needs only Node to run.
  *
- * @param options.root the tree
- * @param options.also further files and folders, relative to the root
- * @returns all packages in it, bundled or beside
+ * @param options.root the built tree
+ * @param options.also additional files and directories, relative to the root
+ * @returns all included packages, bundled or external
  */
 export async function layOut(options: {
   root: string;
@@ -44,7 +44,7 @@ export async function layOut(options: {
   return all;
 }
 
-/** Bundles with their parts. */
+/** Lists the files of the bundles, including their source maps and chunks. */
 async function filesOf(root: string, programs: readonly ProgramName[]): Promise<string[]> {
   const folder = join('dist', 'programs');
   const names = await readdir(join(root, folder));
@@ -55,7 +55,7 @@ async function filesOf(root: string, programs: readonly ProgramName[]): Promise<
   );
 }
 
-/** What programs read of it: the version, and that files are modules. */
+/** Returns a minimal package.json. The components need only the version and the module type. */
 function manifestOf(root: string): string {
   const { name, version, license, type } = JSON.parse(
     readFileSync(join(root, 'package.json'), 'utf8'),

@@ -5,10 +5,10 @@ import { PROGRAM_PACKAGES, type ProgramPackages } from '../bundle/programs.js';
 import { type InstalledPackage, withDependencies } from './packages.js';
 
 /**
- * The packages of some bundles of a built tree.
+ * Returns the packages that the given bundles of a built tree use.
  *
- * @param bundles names of programs and libraries; defaults to all of them
- * @returns `beside`: those that the bundles load from `node_modules`; `all`: those and the bundled ones
+ * @param bundles the names of components and libraries; defaults to all of them
+ * @returns `beside`, the packages that the bundles load from `node_modules`, and `all`, which adds the bundled ones
  */
 export function shippedPackages(
   root: string,

@@ -1,11 +1,11 @@
-// What the tables of `import-boundaries.js` say, as a rule of the linter: shown in the editor, on the line of the import.
+// Enforces `import-boundaries.js` as lint rules, so that the editor shows a violation on the line of the import.
 import { join, relative, sep } from 'node:path';
 import { SPECIFIER_RULES, explainForbiddenImport } from '../../import-boundaries.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 const pathFromRoot = (path) => relative(ROOT, path).split(sep).join('/');
 
-/** Imports of other files: `import`, `export … from`, `import()` of values and of types. */
+/** Checks imports of other files: `import`, `export … from` and `import()`, of both values and types. */
 const folders = {
   create(context) {
     const from = pathFromRoot(context.filename);
@@ -25,7 +25,9 @@ const folders = {
   },
 };
 
-/** Imports by the words that a file writes, packages too; `import()` is free, since it loads nothing at the start. */
+/**
+ * Checks import specifiers as written, including packages. `import()` is exempt, because it loads nothing at startup.
+ */
 const specifiers = {
   create(context) {
     const from = pathFromRoot(context.filename);
@@ -42,7 +44,7 @@ const specifiers = {
   },
 };
 
-/** In the hub agent, one file deletes objects. */
+/** In the hub agent, only one file may delete objects. */
 const deletes = {
   create(context) {
     if (pathFromRoot(context.filename) === 'components/migration/hub-agent/removal.ts') return {};

@@ -3,7 +3,7 @@ import type { Guard, Mutation } from './mutation.js';
 const SURFACE: readonly Guard[] = [{ kind: 'built', files: ['test/compat/surface.test.ts'] }];
 const REPLAY: readonly Guard[] = [{ kind: 'built', files: ['test/compat/histories.test.ts'] }];
 
-/** Changes that would break the programs or the live runs of a release. */
+/** Changes that would break a release's clients or its runs in progress. */
 export const OF_COMPATIBILITY: readonly Mutation[] = [
   {
     name: 'renamed-flag',

@@ -1,25 +1,25 @@
-/** A promise, how it is broken, and who has to notice. */
+/** A change that breaks a guarantee, and the tests that must detect it. */
 export interface Mutation {
   name: string;
   breaks: string;
-  /** One for each place that keeps the promise: breaking one must not leave another to keep it. */
+  /** One edit for each place that enforces the guarantee, so that no remaining check masks the mutation. */
   edits: readonly Edit[];
   guards: readonly Guard[];
 }
 
 export interface Edit {
   file: string;
-  /** Must stand in the file exactly once. */
+  /** Must occur in the file exactly once. */
   from: string;
   to: string;
 }
 
-/** Fails when it notices. */
+/** A test that fails if it detects the mutation. */
 export type Guard =
   | { kind: 'tests'; files: readonly string[] }
-  /** Tests without servers that read the build. */
+  /** Tests that need the build but no servers. */
   | { kind: 'built'; files: readonly string[] }
-  /** Tests on the real servers; `titled`: only those with this in their title. */
+  /** Tests against the real servers. `titled` selects the tests whose title contains it. */
   | { kind: 'servers'; files: readonly string[]; titled?: string }
   /** The fault harness, with these arguments. */
   | { kind: 'faults'; args: readonly string[] };

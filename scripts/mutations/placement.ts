@@ -1,6 +1,5 @@
 import type { Mutation } from './mutation.js';
 
-/** Promises of placements. */
 export const OF_PLACEMENT: readonly Mutation[] = [
   {
     name: 'pl-token',
@@ -28,7 +27,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
   },
   {
     name: 'pl-fresh',
-    breaks: 'an old view is taken for a fresh answer',
+    breaks: 'a stale view is treated as fresh',
     edits: [
       {
         file: 'activities/placement/cluster-answer.ts',
@@ -52,7 +51,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
   },
   {
     name: 'pl-flag',
-    breaks: 'the decision is cleared before home shows the flag of the final sync',
+    breaks: 'the decision is cleared before the primary cluster reports the final sync flag',
     edits: [
       { file: 'workflows/placement/steps.ts', from: "proof: 'homeIsPrepared'", to: "proof: 'nothing'" },
       { file: 'workflows/placement/steps.ts', from: "    gate: 'bothStillThere',\n", to: '' },
@@ -61,7 +60,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
   },
   {
     name: 'pl-repromote',
-    breaks: 'a cluster is promoted before home is proven Secondary',
+    breaks: 'a cluster is promoted before the former primary is proven Secondary',
     edits: [
       { file: 'workflows/placement/steps.ts', from: "proof: 'homeIsSecondary'", to: "proof: 'nothing'" },
     ],
@@ -69,7 +68,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
   },
   {
     name: 'pl-retained',
-    breaks: 'the retained decision goes although the target is not Ready now',
+    breaks: 'the retained decision is removed although the target is not currently Ready',
     edits: [
       { file: 'workflows/placement/checks.ts', from: 'isReady(target) && isPrimary(target)', to: 'true' },
     ],

@@ -1,10 +1,9 @@
 import type { Mutation } from './mutation.js';
 
-/** Promises of DR plans. */
 export const OF_PLAN: readonly Mutation[] = [
   {
     name: 'idempotency',
-    breaks: 'every process sends keys of its own',
+    breaks: 'every process sends its own idempotency keys',
     edits: [
       {
         file: 'activities/plan/attempt/prepare.ts',
@@ -16,7 +15,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'doubt',
-    breaks: 'a refusal gives a new key although an attempt before it may have had its effect',
+    breaks: 'a rejection yields a new key although an earlier attempt may have taken effect',
     edits: [
       {
         file: 'activities/plan/attempt/series.ts',
@@ -31,7 +30,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'adoption',
-    breaks: 'what an attempt has made is not known to the next',
+    breaks: 'an attempt does not adopt the objects that an earlier attempt created',
     edits: [
       {
         file: 'activities/plan/objects/marks.ts',
@@ -43,7 +42,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'lock',
-    breaks: 'a plan is given to whoever asks',
+    breaks: 'a plan\'s lock is granted to any execution',
     edits: [
       {
         file: 'crd-bridge/plan/lock/plan-state.ts',
@@ -58,7 +57,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'redaction',
-    breaks: 'secrets are not taken out of what is reported',
+    breaks: 'secrets are not redacted from reported output',
     edits: [
       {
         file: 'api/core/redact.ts',
@@ -79,8 +78,8 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'impersonation',
-    breaks: 'actions act as the controller, whatever account the plan names',
-    // The check of the own identity would keep every action from acting.
+    breaks: 'actions run as the controller, regardless of the plan\'s service account',
+    // The identity check must be disabled too, or it would block every action.
     edits: [
       {
         file: 'activities/core/identity.ts',
@@ -102,7 +101,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'seal',
-    breaks: 'a seal counts for any value',
+    breaks: 'a seal is accepted for any value',
     edits: [
       {
         file: 'api/core/seal.ts',
@@ -117,7 +116,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'seal-caller',
-    breaks: 'what is sealed for one run is done for any workflow that asks',
+    breaks: 'a payload sealed for one run is accepted from any workflow',
     edits: [
       {
         file: 'workflows/plan/sealed.ts',
@@ -131,7 +130,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'pods-gone',
-    breaks: 'a Job that was deleted counts as ended while its pods run',
+    breaks: 'a deleted Job counts as finished while its pods are running',
     edits: [
       {
         file: 'activities/plan/actions/job/job-pods.ts',
@@ -143,7 +142,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'field-manager',
-    breaks: 'all actions write under one field manager, so that one takes back what another has set',
+    breaks: 'all actions share one field manager, so one removes the fields that another has set',
     edits: [
       {
         file: 'activities/plan/attempt/prepare.ts',
@@ -155,7 +154,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'strict-validation',
-    breaks: 'fields that a kind does not have are dropped without a word',
+    breaks: 'unknown fields are dropped silently',
     edits: [
       {
         file: 'activities/plan/actions/objects/object-effect.ts',

@@ -1,10 +1,9 @@
 import type { Mutation } from './mutation.js';
 
-/** Promises of task flows. */
 export const OF_TASK_FLOW: readonly Mutation[] = [
   {
     name: 'flow-round',
-    breaks: 'an attempt without an answer is followed by another key',
+    breaks: 'an interrupted attempt is retried with a different key',
     edits: [
       {
         file: 'workflows/task-flow/replies.ts',
@@ -16,7 +15,7 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
   },
   {
     name: 'flow-plan',
-    breaks: 'a start-over draws its plan again',
+    breaks: 'a restarted flow recomputes its plan',
     edits: [
       {
         file: 'workflows/task-flow/progress.ts',
@@ -40,7 +39,7 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
   },
   {
     name: 'flow-prove',
-    breaks: 'a standby is promoted while the primary is silent',
+    breaks: 'a standby is promoted while the primary is unresponsive',
     edits: [
       {
         file: 'components/task-flow/oceanbase/operation/switch-table.ts',
@@ -52,7 +51,7 @@ export const OF_TASK_FLOW: readonly Mutation[] = [
   },
   {
     name: 'flow-sent',
-    breaks: 'a statement without an answer is taken for not sent',
+    breaks: 'a statement without a response is treated as not sent',
     edits: [
       {
         file: 'components/task-flow/oceanbase/operation/switchover.ts',

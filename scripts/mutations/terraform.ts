@@ -1,10 +1,9 @@
 import type { Mutation } from './mutation.js';
 
-/** Promises of Terraform runs. */
 export const OF_TERRAFORM: readonly Mutation[] = [
   {
     name: 'tf-fence',
-    breaks: 'an operation begins with whatever nonce comes',
+    breaks: 'an operation starts with any nonce',
     edits: [
       {
         file: 'components/terraform/store/operations.ts',
@@ -16,7 +15,7 @@ export const OF_TERRAFORM: readonly Mutation[] = [
   },
   {
     name: 'tf-turn',
-    breaks: 'a run keeps its slot although the turn is another one',
+    breaks: 'a run keeps its slot although the turn has changed',
     edits: [
       {
         file: 'components/terraform/store/slots.ts',
@@ -31,7 +30,7 @@ export const OF_TERRAFORM: readonly Mutation[] = [
   },
   {
     name: 'tf-permit',
-    breaks: 'a permit counts for any plan',
+    breaks: 'a permit is accepted for any plan',
     edits: [
       {
         file: 'components/terraform/store/operations.ts',
@@ -46,7 +45,7 @@ export const OF_TERRAFORM: readonly Mutation[] = [
   },
   {
     name: 'tf-digest',
-    breaks: 'bytes are stored whatever digest was said',
+    breaks: 'a body is stored regardless of its declared digest',
     edits: [
       {
         file: 'components/terraform/server/http/bodies.ts',
@@ -58,7 +57,7 @@ export const OF_TERRAFORM: readonly Mutation[] = [
   },
   {
     name: 'tf-mirror',
-    breaks: 'the state is stored only when the engine has ended',
+    breaks: 'the state is stored only after the engine has exited',
     edits: [
       {
         file: 'components/terraform/runner/state-mirror.ts',
@@ -73,7 +72,7 @@ export const OF_TERRAFORM: readonly Mutation[] = [
   },
   {
     name: 'tf-interrupt',
-    breaks: 'a second SIGINT is let through to the engine',
+    breaks: 'a second SIGINT is forwarded to the engine',
     edits: [
       {
         file: 'components/terraform/runner/interruption.ts',

@@ -1,13 +1,13 @@
-/** Archives that come out the same, byte by byte, whoever makes them. */
+/** Creates reproducible archives. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
 /**
- * Packs a folder.
+ * Packs a directory into a tarball.
  *
- * @param options.folder - its name is the one folder in the archive
- * @param options.time - of all files, in seconds since the epoch
- * @throws Error without GNU tar
+ * @param options.folder - the name of the archive's only top-level directory
+ * @param options.time - the modification time of all files, in seconds since the Unix epoch
+ * @throws Error if GNU tar is not installed
  */
 export async function pack(options: {
   parent: string;
