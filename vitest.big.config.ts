@@ -1,6 +1,8 @@
 import { defineConfig } from 'vitest/config';
 
-/** More than a machine can do at once: minutes each, on a real control plane and a real Temporal server. Every night. */
+/**
+ * Nightly large-scale tests that saturate a machine. Each takes minutes, on a real control plane and Temporal server.
+ */
 export default defineConfig({
   resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
@@ -10,7 +12,7 @@ export default defineConfig({
     fileParallelism: false,
     testTimeout: 90 * 60_000,
     hookTimeout: 30 * 60_000,
-    // Figures are told while they come, not when a test has ended.
+    // Print figures as they are measured, not when the test ends.
     disableConsoleIntercept: true,
   },
 });

@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
-/** Unit tests: beside their files, fast, no servers. */
+/** Unit tests. They are next to their source files, are fast, and need no servers. */
 export default defineConfig({
   resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
@@ -10,11 +10,11 @@ export default defineConfig({
       'test/compat/**/*.test.ts',
     ],
     exclude: ['**/node_modules/**', 'dist/**'],
-    // Unit tests share no state, so they can share what they import: half of their time.
+    // Unit tests share no state, so they can share their imports, which saves half of the time.
     isolate: false,
     // The default leaves one processor idle, which is half of a small machine.
     maxWorkers: '100%',
-    // Hundreds of generated cases take seconds where the machine is busy.
+    // Hundreds of generated cases take seconds on a busy machine.
     testTimeout: 120_000,
     // A test that expects nothing cannot fail.
     expect: { requireAssertions: true },

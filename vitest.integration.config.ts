@@ -2,8 +2,8 @@ import { defineConfig } from 'vitest/config';
 import { LongestFirst } from './test/longest-first.js';
 
 /**
- * Files that run side by side, each on a stack of its own (`test/support/servers.ts`). `npm test` uses more than one; a
- * stack that is not ours cannot be shared.
+ * The number of files that run in parallel, each on its own stack (`test/support/servers.ts`). `npm test` uses more
+ * than one. An externally provided stack cannot be shared.
  */
 const stacks =
   process.env.DROVER_TEST_DATA_DIR === undefined ? Number(process.env.DROVER_TEST_STACKS ?? 1) : 1;
@@ -16,7 +16,7 @@ export default defineConfig({
     exclude: ['**/node_modules/**', 'dist/**', 'test/fuzz/**', 'test/big/**', 'test/compat/**'],
     globalSetup: ['test/setup.ts'],
     setupFiles: ['test/support/whole-stack.ts'],
-    // What a file imports takes two seconds of a processor: the files of a worker share it.
+    // A file's imports take two CPU seconds, so the files of a worker share them.
     isolate: false,
     maxWorkers: stacks,
     sequence: { sequencer: LongestFirst },
@@ -30,7 +30,7 @@ export default defineConfig({
       {
         name: 'nightly',
         description:
-          'takes a minute of the processors, or varies what another test shows: not part of npm run test:full',
+          'takes a minute of CPU time, or is a variation of another test; not part of npm run test:full',
       },
     ],
   },

@@ -1,20 +1,20 @@
 import { parseAst } from 'rolldown/parseAst';
 
-/** A node of a syntax tree (ESTree with TypeScript); what it has besides its type depends on that. */
+/** A syntax tree node (ESTree with TypeScript). Its other properties depend on its type. */
 export interface SyntaxNode {
   readonly type: string;
   readonly [key: string]: unknown;
 }
 
-/** Parses a TypeScript file; throws where the syntax is wrong. */
+/** Parses a TypeScript file. Throws on a syntax error. */
 export const parse = (code: string): SyntaxNode => parseAst(code, { lang: 'ts' }) as unknown as SyntaxNode;
 
-/** The nodes directly below a node, in the order in which they are written. */
+/** Returns the direct children of a node, in source order. */
 export const childrenOf = (node: SyntaxNode): SyntaxNode[] =>
   Object.values(node).flatMap((value): SyntaxNode[] =>
     Array.isArray(value) ? value.filter(isNode) : isNode(value) ? [value] : [],
   );
 
-/** Whether a value of a node is a node itself. */
+/** Whether a property value of a node is itself a node. */
 export const isNode = (value: unknown): value is SyntaxNode =>
   typeof value === 'object' && value !== null && typeof (value as { type?: unknown }).type === 'string';

@@ -1,4 +1,4 @@
-/** Installs the outside programs that the tests start, so that no test spends its time limit on a download or a build. */
+/** Installs the external binaries that the tests start, so that no test spends its timeout on a download or a build. */
 import { findPrograms } from '../local/binaries.js';
 import { programNames } from '../local/binaries-lookup.js';
 import { ensureEngine } from '../local/engines.js';

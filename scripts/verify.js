@@ -1,18 +1,18 @@
 /**
- * Runs the checks and tests, each step with its own time limit. Plain JavaScript, because it also builds the rest.
+ * Runs the checks and tests, each step with its own timeout. Plain JavaScript, because it also builds the rest.
  *
- *     npm test                          static checks, unit and compatibility tests, and each system from end to end
+ *     npm test                          static checks, unit and compatibility tests, and each system end to end
  *     npm run test:full                 the same, plus all integration tests and the fault samples
- *     npm test -- NAME…                 only the steps of these names
- *     npm test -- --changed [COMMIT]    the files that differ from a commit (HEAD) and the unit tests that they reach
+ *     npm test -- NAME…                 only the named steps
+ *     npm test -- --changed [COMMIT]    the files that differ from a commit (HEAD) and the unit tests that they affect
  *     npm test -- --nightly …           the full suite, plus the integration tests that have the tag "nightly"
- *     npm test -- --strict …            a test that passes only at the second try counts as failed
- *     npm test -- --serial …            one step, and one test file, after the other
+ *     npm test -- --strict …            a test that passes only on retry counts as failed
+ *     npm test -- --serial …            one step and one test file at a time
  *
- * Ends with the tests that failed, by name, and a line "N passed, N failed".
+ * The output ends with the names of the failed tests and a line "N passed, N failed".
  *
- * A failed integration test gets one second try, with its file alone on a fresh stack, because real servers on a busy
- * machine sometimes miss a time limit. A test that then passes is reported as flaky, so that it gets fixed.
+ * A failed integration test is retried once, with its file alone on a fresh stack, because real servers on a busy
+ * machine sometimes miss a timeout. A test that then passes is reported as flaky, so that it gets fixed.
  */
 import { spawn } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,13 +25,13 @@ const nightly = takeFlag('--nightly');
 const full = takeFlag('--full') || nightly;
 const STEPS = allSteps({ nightly });
 
-/** With more failed files than this something is broken, and a second try only takes time. */
+/** If more files than this fail, something is broken and a retry would only waste time. */
 const SECOND_TRIES = 6;
 
 /**
- * Runs one command; resolves to whether it ended well in time.
+ * Runs one command and resolves to whether it succeeded within its timeout.
  *
- * @param live true: with its output on the terminal; false: its output comes at once when it has ended
+ * @param live if true, the output is streamed; otherwise it is printed when the command exits
  */
 function run({ name, command: [program, ...args], limit, env = {} }, live) {
   writeFileSync(hookFailuresOf(name), '');
@@ -52,7 +52,7 @@ function run({ name, command: [program, ...args], limit, env = {} }, live) {
       resolve(ok);
     };
     const timer = setTimeout(() => {
-      console.error(`step "${name}" is not done after ${limit / MINUTE} minutes: stopped`);
+      console.error(`step "${name}" timed out after ${limit / MINUTE} minutes; stopping it`);
       child.kill('SIGTERM');
       setTimeout(() => child.kill('SIGKILL'), 20_000).unref();
     }, limit);
@@ -64,7 +64,10 @@ function run({ name, command: [program, ...args], limit, env = {} }, live) {
   });
 }
 
-/** What a runner of tests wrote down: how many passed, and the failed ones with their file and the first line of why. */
+/**
+ * Reads a step's test report: the number of passed tests, and each failure with its file and the first line of its
+ * error.
+ */
 function outcome(name) {
   try {
     const hooks = readFileSync(hookFailuresOf(name), 'utf8')
@@ -76,7 +79,7 @@ function outcome(name) {
     const failures = (report.testResults ?? []).flatMap((file) => {
       const failed = file.assertionResults.filter((result) => result.status === 'failed');
       const ofHooks = hooks.filter((failure) => failure.file === file.name);
-      // A file that cannot be loaded or set up has no failed test, but it is a failure all the same.
+      // A file that cannot be loaded or set up has no failed test, but it still counts as a failure.
       if (failed.length === 0 && ofHooks.length === 0)
         return file.status === 'failed'
           ? [{ file: file.name, test: '(the file)', why: firstLine(file.message) }]
@@ -101,7 +104,9 @@ function outcome(name) {
 const firstLine = (text) => (text ?? '').split('\n', 1)[0].slice(0, 300);
 const told = ({ file, test, why }) => `${relative(process.cwd(), file)} > ${test}\n       ${why}`;
 
-/** One step and, where it may have one, the second try of its failed files; resolves to what is to be counted and told. */
+/**
+ * Runs one step and, if the step allows it, retries its failed files. Resolves to the counts and the lines to report.
+ */
 async function verify(step, { live, strict }) {
   const ok = await run(step, live);
   if (step.tests !== true)

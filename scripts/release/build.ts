@@ -1,4 +1,4 @@
-/** Makes everything that a release has, in one folder. */
+/** Builds all artifacts of a release in one directory. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -17,14 +17,14 @@ import { notesOf } from './state.js';
 
 const run = promisify(execFile);
 
-/** What a release is made from. */
+/** The inputs of a release. */
 export interface ReleaseParts {
   root: string;
   version: string;
   /** The commit, and its time in seconds since the epoch. */
   commit: string;
   time: number;
-  /** Where the files will be, without a slash at the end. */
+  /** The download URL of the files, without a trailing slash. */
   url: string;
   homepage: string;
   /** Repository that the image is pushed to, without a tag. */
@@ -40,10 +40,10 @@ export interface ReleaseParts {
 const CHECKSUMS = 'SHA256SUMS';
 
 /**
- * Makes a release. What is in the folder is thrown away first.
+ * Builds a release. The directory is emptied first.
  *
- * @returns names and sizes of its files
- * @throws Error of a step that failed; the folder is then incomplete and has no checksums
+ * @returns the names and sizes of the files
+ * @throws Error if a step fails; the directory is then incomplete and has no checksums
  */
 export async function buildRelease(
   folder: string,
@@ -52,17 +52,17 @@ export async function buildRelease(
   const { root, version, say } = parts;
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
-  say('source, from which the image is built');
+  say('source archive for the image build');
   await writeSource(folder, parts);
   say('chart');
   await packChart(folder, parts);
-  say('definitions');
+  say('CRDs');
   await writeFile(join(folder, `drover-crds-${version}.yaml`), await definitions(root));
   say('manual');
   await packManual(folder, parts);
   const archives: KrewArchive[] = [];
   for (const target of parts.targets ?? TARGETS) {
-    say(`command line for ${target.name}`);
+    say(`CLI for ${target.name}`);
     const file = await packCommandLine({ ...parts, target, folder });
     archives.push({ target, file, sha256: await digestOf(join(folder, file)) });
   }
@@ -97,7 +97,7 @@ async function writeSource(folder: string, { root, version, commit }: ReleasePar
   );
 }
 
-/** The manual as a site, which opens from the disk. */
+/** Packs the manual as a static site that can be opened from disk. */
 async function packManual(folder: string, { version, time }: ReleaseParts): Promise<void> {
   const parent = await mkdtemp(join(tmpdir(), 'drover-manual-'));
   const name = `drover-${version}-manual`;
@@ -109,7 +109,7 @@ async function packManual(folder: string, { version, time }: ReleaseParts): Prom
   }
 }
 
-/** All definitions in one file, for `kubectl apply -f`. */
+/** Returns all CRDs as one file, for `kubectl apply -f`. */
 async function definitions(root: string): Promise<string> {
   const from = join(root, 'deploy', 'crds');
   const names = (await readdir(from)).filter((name) => name.endsWith('.yaml')).sort();

@@ -1,4 +1,4 @@
-/** Archives of the command line: one for each platform, as the native part of the SDK of Temporal differs. */
+/** Builds the CLI archives. There is one per platform, because the Temporal SDK has a native module. */
 import { chmod, copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import type { Platform } from '../layout/packages.js';
 import { layOut, type ProgramName } from '../layout/programs.js';
 import { pack } from './archive.js';
 
-/** A platform as archives, krew and images name it, and as Node does. */
+/** A platform, with the names that archives, krew and images use, and the names that Node uses. */
 export interface Target {
   /** `linux-amd64`. */
   name: string;
@@ -17,7 +17,7 @@ export interface Target {
 
 const ARCHITECTURES = { amd64: 'x64', arm64: 'arm64' } as const;
 
-/** Windows is not among them: the embedded default needs processes as POSIX knows them. */
+/** Windows is not supported, because the local environment needs POSIX processes. */
 export const TARGETS: readonly Target[] = (['linux', 'darwin'] as const).flatMap((os) =>
   (['amd64', 'arm64'] as const).map((arch) => ({
     name: `${os}-${arch}`,
@@ -27,7 +27,7 @@ export const TARGETS: readonly Target[] = (['linux', 'darwin'] as const).flatMap
   })),
 );
 
-/** `up` starts all of them. */
+/** The CLI and every component that it can start. */
 const PROGRAMS: readonly ProgramName[] = [
   ...(['drover', 'crd-bridge', 'worker', 'drover-server', 'runner', 'clusternet', 'placement'] as const),
   'oceanbase',
@@ -38,7 +38,7 @@ const PROGRAMS: readonly ProgramName[] = [
   'demo',
   'traffic-manager',
 ];
-/** What the command line and the embedded default read, and what hints tell people to apply. */
+/** The files that the CLI and the local environment read, and those that hints ask users to apply. */
 const FILES = [
   ...['bin/drover.js', 'bin/node-version.js', 'dist/flow-bundle.js', 'dist/flow-bundle.encrypted.js'],
   ...['crds', 'migration', 'operators', 'placement', 'programs', 'rbac', 'schemas', 'webhook'].map(
@@ -49,13 +49,13 @@ const FILES = [
   ),
   ...['local/build', 'local/clusternet/crds', 'local/placement/crds'],
 ];
-/** How it may be called: `kubectl dr` finds the second one. */
+/** The names of the launchers. `kubectl dr` uses the second one. */
 const NAMES = ['drover', 'kubectl-dr'];
 
 /**
- * Makes one archive.
+ * Builds the archive for one platform.
  *
- * @returns its name
+ * @returns its file name
  */
 export async function packCommandLine(options: {
   root: string;

@@ -1,8 +1,8 @@
-/** The manifest by which `kubectl krew` installs the command line as `kubectl dr`. */
+/** The manifest with which `kubectl krew` installs the CLI as `kubectl dr`. */
 import { stringify } from 'yaml';
 import type { Target } from './command-line.js';
 
-/** An archive, and the digest that krew checks it by. */
+/** An archive and the digest that krew verifies. */
 export interface KrewArchive {
   target: Target;
   file: string;
@@ -10,10 +10,10 @@ export interface KrewArchive {
 }
 
 /**
- * Writes the manifest.
+ * Renders the manifest.
  *
- * @param options.url - where the files of the release are; without a slash at the end
- * @param options.homepage - page of the project
+ * @param options.url - the download URL of the release files, without a trailing slash
+ * @param options.homepage - the project's home page
  */
 export function krewManifest(options: {
   version: string;
@@ -30,11 +30,11 @@ export function krewManifest(options: {
       spec: {
         version: `v${version}`,
         homepage,
-        shortDescription: 'Run and watch disaster-recovery plans of Drover',
+        shortDescription: 'Run and watch Drover disaster-recovery plans',
         description:
-          'Starts, watches, cancels and reverts executions of disaster-recovery plans, lists and describes them, and checks files of plans before they are applied.\n',
+          'Starts, watches, cancels and reverts executions of disaster-recovery plans, lists and describes them, and validates plan files before they are applied.\n',
         caveats:
-          'It needs Node.js 20.19 or newer on the PATH, or named by DROVER_NODE.\nThe cluster has to have Drover installed: "kubectl dr doctor" looks.\n',
+          'Requires Node.js 20.19 or newer, on the PATH or in DROVER_NODE.\nDrover must be installed in the cluster; check with "kubectl dr doctor".\n',
         platforms: archives.map(({ target, file, sha256 }) => ({
           selector: { matchLabels: { os: target.os, arch: target.arch } },
           uri: `${url}/${file}`,

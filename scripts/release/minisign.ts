@@ -1,20 +1,19 @@
 /**
- * Signatures in the format of minisign: Ed25519 over the BLAKE2b digest of a file. Anybody checks them without a network, by
- * a program that distributions have (`minisign -V`), against one line of text.
+ * Signatures in minisign format: Ed25519 over the BLAKE2b digest of a file. Users can verify them offline with
+ * `minisign -V`, which Linux distributions package, and a one-line public key.
  */
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 
-/** A key that signs. */
 export interface SigningKey {
-  /** The line that people check signatures with (`minisign -P`). */
+  /** The public key that users pass to `minisign -P`. */
   publicKey: string;
-  /** The same as minisign's file. */
+  /** The public key in minisign's file format. */
   publicFile: string;
   /**
-   * The signature of a file's content, as the text of a `.minisig` file.
+   * Signs a file's content and returns the text of the `.minisig` file.
    *
-   * @param comment - one line that is signed too
+   * @param comment - a single line that is also signed
    */
   sign(content: Buffer, comment: string): string;
 }
@@ -24,21 +23,21 @@ const RAW_KEY_BYTES = 32;
 const KEY_ID_BYTES = 8;
 
 /**
- * Opens a key.
+ * Loads a signing key.
  *
  * @param pem - an Ed25519 private key (`openssl genpkey -algorithm ed25519`)
- * @throws Error when it is none
+ * @throws Error if it is not an Ed25519 private key
  */
 export function openSigningKey(pem: string): SigningKey {
   return signingKey(createPrivateKey(pem));
 }
 
-/** A key that nobody has seen before and nobody keeps. */
+/** Generates a key that is never stored. */
 export const throwawayKey = (): SigningKey => signingKey(generateKeyPairSync('ed25519').privateKey);
 
 function signingKey(key: KeyObject): SigningKey {
   if (key.asymmetricKeyType !== 'ed25519')
-    throw new Error(`the key that signs is of type ${key.asymmetricKeyType}; only ed25519 is allowed`);
+    throw new Error(`the signing key is of type ${key.asymmetricKeyType}; only ed25519 is allowed`);
   const raw = createPublicKey(key).export({ type: 'spki', format: 'der' }).subarray(-RAW_KEY_BYTES);
   const id = createHash('sha256').update(raw).digest().subarray(0, KEY_ID_BYTES);
   const name = id.toString('hex').toUpperCase();
@@ -47,8 +46,8 @@ function signingKey(key: KeyObject): SigningKey {
     publicKey,
     publicFile: `untrusted comment: minisign public key ${name}\n${publicKey}\n`,
     sign(content, comment) {
-      if (/[\r\n]/.test(comment)) throw new Error('the comment of a signature is one line');
-      // "ED": what is signed is the digest.
+      if (/[\r\n]/.test(comment)) throw new Error('the comment of a signature must be a single line');
+      // "ED" means that the digest is signed, not the content.
       const signature = sign(null, createHash('blake2b512').update(content).digest(), key);
       const whole = sign(null, Buffer.concat([signature, Buffer.from(comment)]), key);
       return [

@@ -1,11 +1,11 @@
-/** Whether a tree is ready to be released: what says its version, and what operators are told of it. */
+/** Checks whether a tree is ready for release: its version numbers, changelog and compatibility recording. */
 
-/** What is looked at. */
+/** The facts that the release checks use. */
 export interface TreeState {
   version: string;
-  /** Tag that is to be released, such as `v1.2.3`; absent: none yet. */
+  /** The tag to release, such as `v1.2.3`. Absent if there is none yet. */
   tag?: string;
-  /** Other places that state the version, each with what it says. */
+  /** The version that each other file declares, by location. */
   stated: Readonly<Record<string, string | undefined>>;
   changelog: string;
   /** Releases that are recorded in `test/compat/releases`. */
@@ -14,23 +14,23 @@ export interface TreeState {
   uncommitted: readonly string[];
 }
 
-/** https://semver.org, without build metadata: tags of images cannot have a plus. */
+/** https://semver.org, without build metadata, because image tags cannot contain a plus sign. */
 const SEMANTIC_VERSION =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-(?:0|[1-9]\d*|\d*[a-z-][0-9a-z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-z-][0-9a-z-]*))*)?$/i;
 
 /** Heading of a release in the changelog: `## 1.2.3 (2026-01-31)`. */
 const HEADING = /^## (\S+) \((.+)\)$/gm;
 
-/** What keeps a tree from being released, one sentence each. */
+/** Returns the problems that block a release, one sentence each. */
 export function problemsOf(state: TreeState): string[] {
   const { version, tag, stated, histories, uncommitted } = state;
   const problems: string[] = [];
   if (!SEMANTIC_VERSION.test(version))
-    problems.push(`package.json: version ${version} is none of semver.org, such as 1.2.3 or 1.2.3-rc.1`);
+    problems.push(`package.json: version ${version} is not a semantic version, such as 1.2.3 or 1.2.3-rc.1`);
   for (const [place, says] of Object.entries(stated))
-    if (says !== version) problems.push(`${place}: ${says ?? 'nothing'}, and package.json says ${version}`);
+    if (says !== version) problems.push(`${place}: ${says ?? 'nothing'}, but package.json has ${version}`);
   if (tag !== undefined && tag !== `v${version}`)
-    problems.push(`tag ${tag}: package.json says ${version}, so it has to be v${version}`);
+    problems.push(`tag ${tag}: package.json has ${version}, so the tag must be v${version}`);
   problems.push(...problemsOfChangelog(state));
   const [release = ''] = version.split('-');
   if (!histories.includes(release))
@@ -44,15 +44,15 @@ export function problemsOf(state: TreeState): string[] {
 function problemsOfChangelog({ version, changelog }: TreeState): string[] {
   const [newest] = changelog.matchAll(HEADING);
   const [, name, date = ''] = newest ?? [];
-  // Candidates of a release share its section.
+  // Release candidates share the section of their release.
   if (name !== version && name !== version.split('-')[0])
-    return [`CHANGELOG.md: the newest section is of ${name ?? 'no release'}, not of ${version}`];
+    return [`CHANGELOG.md: the newest section is for ${name ?? 'no release'}, not for ${version}`];
   if (!version.includes('-') && !/^\d{4}-\d{2}-\d{2}$/.test(date))
-    return [`CHANGELOG.md: release ${version} has no date but "${date}"`];
+    return [`CHANGELOG.md: release ${version} has "${date}" instead of a date`];
   return [];
 }
 
-/** What the changelog tells of a release: its section, without the heading. */
+/** Returns a release's changelog section, without the heading. */
 export function notesOf(changelog: string, version: string): string {
   const [release = ''] = version.split('-');
   const parts = changelog.split(/^## /m).slice(1);

@@ -1,4 +1,4 @@
-/** Reads from a tree what its state is judged by. */
+/** Reads the facts that the release checks need from a tree. */
 import { execFile } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import type { TreeState } from './state.js';
 
 const run = promisify(execFile);
 
-/** Files with the name of the image, and how it stands there. */
+/** The files that reference the image, each with a pattern that captures its tag. */
 const IMAGES: Readonly<Record<string, RegExp>> = {
   'deploy/programs/bridge.yaml': /image: drover:(\S+)/,
   'deploy/programs/worker.yaml': /image: drover:(\S+)/,
@@ -21,7 +21,7 @@ const IMAGES: Readonly<Record<string, RegExp>> = {
   'docker-compose.yml': /image: drover:\$\{DROVER_VERSION:-([^}]+)\}/,
 };
 
-/** @param tag - tag that is to be released */
+/** @param tag - the tag to release */
 export async function readTree(root: string, tag: string | undefined): Promise<TreeState> {
   const read = (path: string): Promise<string> => readFile(join(root, path), 'utf8');
   const { version } = JSON.parse(await read('package.json')) as { version: string };

@@ -5,9 +5,12 @@ import { availableParallelism, tmpdir, totalmem } from 'node:os';
 import { join, relative } from 'node:path';
 
 export const MINUTE = 60_000;
-/** Memory of a stack with the tests that run on it, in bytes. */
+/** The memory that one stack and its tests need, in bytes. */
 const STACK_BYTES = 3 * 1024 ** 3;
-/** One for each processor: with one more, a load of ten made runs stand for a minute that take seconds alone. */
+/**
+ * At most one stack per processor. With one more, the load reaches ten, and runs that normally take seconds stall for a
+ * minute.
+ */
 const STACKS =
   process.env.DROVER_TEST_STACKS ??
   String(Math.max(1, Math.min(availableParallelism(), Math.floor(totalmem() / STACK_BYTES))));
@@ -40,10 +43,10 @@ const SMOKE = [
   'test/security/encryption.test.ts',
 ];
 
-/** What to do about a file that is not formatted. */
+/** The fix for an unformatted file. */
 const FORMAT = 'run "npm run format"';
 
-/** A step of integration tests, whose failed files get a second try. */
+/** Builds an integration test step, whose failed files are retried once. */
 const integration = (name, args, limit) => ({
   name,
   command: [...vitest(name, 'vitest.integration.config.ts'), ...args.filters, ...args.files],
@@ -108,8 +111,8 @@ export const allSteps = ({ nightly = false } = {}) => [
 ];
 
 /**
- * `npm test`. Phases run one after the other, the lanes of a phase side by side, and the steps of a lane in order. Most
- * checks use one processor; tests with servers use all of them.
+ * The steps of `npm test`. Phases run in order. Each phase holds sequences that run in parallel, and the steps of a
+ * sequence run in order. Most checks use one processor, and tests with servers use all of them.
  */
 export const QUICK = [
   [['types'], ['build', 'generated']],
@@ -120,7 +123,7 @@ export const QUICK = [
 /** `npm run test:full`. */
 export const FULL = [...QUICK, [['faults-build', 'faults']], [['integration']], [['smoke']]];
 
-/** The inner loop: what a change of some files can have broken, without servers; its lanes. */
+/** Returns the step sequences for the inner loop: the checks that the changed files can affect, without servers. */
 export function stepsForChanges(commit) {
   const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n');
   const files = [
