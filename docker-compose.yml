@@ -1,9 +1,9 @@
-# Temporal on PostgreSQL with its Web UI, and Drover's bridge and worker, for a Kubernetes cluster of your own.
+# Runs Temporal (with PostgreSQL and the Web UI) and Drover's bridge and worker against your own Kubernetes cluster.
 #
 #   DROVER_KUBECONFIG_FILE=/path/to/kubeconfig docker compose up --build
 #
 # The kubeconfig must hold its credentials inline and name an API server that containers can reach (not 127.0.0.1).
-# Install the kinds and Drover's namespace first: kubectl apply -f deploy/crds -f deploy/rbac/bridge.yaml
+# Install the CRDs and Drover's namespace first: kubectl apply -f deploy/crds -f deploy/rbac/bridge.yaml
 name: drover
 
 x-postgres: &postgres
@@ -28,7 +28,7 @@ x-drover: &drover
   depends_on:
     temporal-namespace: { condition: service_completed_successfully }
   volumes:
-    - ${DROVER_KUBECONFIG_FILE:?give the kubeconfig of your cluster}:/etc/drover/kubeconfig:ro
+    - ${DROVER_KUBECONFIG_FILE:?set it to the path of the kubeconfig for your cluster}:/etc/drover/kubeconfig:ro
   healthcheck:
     test: [CMD, /nodejs/bin/node, /app/deploy/healthcheck.js]
     interval: 5s
@@ -60,7 +60,7 @@ services:
       start_period: 30s
       retries: 20
 
-  # Creates both databases and brings their schemas up to date; does nothing when they are. Ends.
+  # Creates both databases, updates their schemas if needed, and exits.
   temporal-schema:
     image: temporalio/admin-tools:${TEMPORAL_VERSION:-1.31.2}
     restart: on-failure:5
@@ -85,11 +85,12 @@ services:
     environment:
       <<: *postgres
       BIND_ON_IP: 0.0.0.0
-      # Fixed for the life of the databases.
+      # Cannot be changed after the databases are created.
       NUM_HISTORY_SHARDS: '4'
       DYNAMIC_CONFIG_FILE_PATH: /drover/dynamic-config.yaml
       PROMETHEUS_ENDPOINT: 0.0.0.0:9091
-      # There is no authorizer here: keep the port on loopback, as below, or put one in front.
+      # Temporal has no authorizer here. Keep the port on loopback, as below, or put an authorizing proxy in front of
+      # it.
       TEMPORAL_ALLOW_NO_AUTH: 'true'
     volumes:
       - ./deploy/temporal:/drover:ro
@@ -102,7 +103,7 @@ services:
       start_period: 60s
       retries: 20
 
-  # Creates the namespace when it is not there. Ends.
+  # Creates the namespace if it does not exist, and exits.
   temporal-namespace:
     image: temporalio/admin-tools:${TEMPORAL_VERSION:-1.31.2}
     restart: on-failure:5
@@ -144,11 +145,11 @@ services:
   worker:
     <<: *drover
     command: [dist/programs/worker.js]
-    # Running actions may finish after a stop.
+    # Lets running actions finish during shutdown.
     stop_grace_period: 45s
     environment:
       <<: *drover-environment
-      # No action reaches these, whatever is allowed.
+      # Actions can never reach these, regardless of the allow list.
       DROVER_TEMPORAL_UI: temporal-ui:8080
       DROVER_EGRESS_NEVER: postgresql:5432,temporal:9091,bridge:8081,bridge:9090
     ports:

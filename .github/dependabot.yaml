@@ -1,4 +1,4 @@
-# Pins that nobody moves grow old: a proposal a week for each.
+# Proposes weekly updates for all pinned dependencies.
 version: 2
 updates:
   - package-ecosystem: github-actions
@@ -7,7 +7,7 @@ updates:
   - package-ecosystem: npm
     directory: /
     schedule: { interval: weekly }
-    # One exact version of all of them.
+    # These packages must all have exactly the same version.
     groups:
       temporal: { patterns: ['@temporalio/*'] }
   - package-ecosystem: docker

@@ -1,9 +1,9 @@
-# The image of all programs: the arguments of a container say which (dist/programs/crd-bridge.js, dist/programs/worker.js,
-# dist/programs/drover-server.js; dist/programs/runner.js is started by workers).
-# deploy/docker-bake.hcl builds it for both architectures, with bill of materials and provenance.
+# One image for all components. The container's arguments select the component: dist/programs/crd-bridge.js,
+# dist/programs/worker.js, dist/programs/drover-server.js and so on. Workers start dist/programs/runner.js.
+# deploy/docker-bake.hcl builds the image for both architectures, with an SBOM and provenance.
 #
-# What is built is JavaScript, so all of it runs on the machine that builds: nothing is emulated. What differs from one
-# architecture to the other comes ready made, and is only chosen.
+# The build output is JavaScript, so every build step runs on the build platform without emulation. The
+# architecture-specific files are prebuilt, and the build only selects them.
 
 # Base images. BUILD_IMAGE needs Node.js, npm and Debian's apt. RUNTIME_IMAGE needs Node.js at /nodejs/bin/node and glibc.
 ARG BUILD_IMAGE=default-build-image
@@ -20,16 +20,16 @@ COPY package.json package-lock.json ./
 # The prepare script would build before the sources are here.
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-# Types are checked by npm test, not once more for each architecture.
+# npm test checks types, so the build does not repeat that for each architecture.
 RUN npm run build:unchecked
 ARG TARGETARCH
 RUN node dist/scripts/layout.js --arch "$TARGETARCH" --to /image/app
 
-# The first process of a container: it passes signals on, and takes leave of processes whose parents have ended.
+# tini runs as PID 1: it forwards signals and reaps orphaned processes.
 FROM --platform=$BUILDPLATFORM ${BUILD_IMAGE} AS init
 ARG TARGETARCH
 WORKDIR /init
-# A new build takes the newest patch of the release; the program needs no library.
+# Each build takes the latest patch version in the Debian release. The binary is statically linked.
 RUN dpkg --add-architecture "$TARGETARCH" \
   && apt-get update \
   && apt-get download "tini:$TARGETARCH" \
@@ -41,7 +41,7 @@ ARG VERSION=unknown
 ARG REVISION=unknown
 ARG CREATED=unknown
 LABEL org.opencontainers.image.title="drover" \
-  org.opencontainers.image.description="A durable disaster-recovery engine for Kubernetes, on Temporal: bridge and worker" \
+  org.opencontainers.image.description="A durable disaster-recovery engine for Kubernetes, on Temporal" \
   org.opencontainers.image.licenses="Apache-2.0" \
   org.opencontainers.image.version="$VERSION" \
   org.opencontainers.image.revision="$REVISION" \
@@ -50,9 +50,9 @@ COPY --from=init /init/usr/bin/tini-static /usr/bin/tini
 WORKDIR /app
 COPY --from=build /image/app ./
 ENV NODE_ENV=production
-# As local/node-program.ts starts programs; the heap follows from the container's limit.
+# The same setting as in local/node-program.ts. The heap size is derived from the container's memory limit.
 ENV MALLOC_ARENA_MAX=2
-# By number, so that Kubernetes can see that it is not root.
+# A numeric user, so that Kubernetes can verify runAsNonRoot.
 USER 1000:1000
 # Health, metrics, webhooks.
 EXPOSE 8081 9090 9443

@@ -1,6 +1,6 @@
 # Builds the image for both architectures:
 #
-#   docker buildx bake --file deploy/docker-bake.hcl                          # to look at
+#   docker buildx bake --file deploy/docker-bake.hcl                          # build without pushing
 #   IMAGE=registry.example.com/drover VERSION=0.2.0 docker buildx bake --file deploy/docker-bake.hcl --push
 
 variable "IMAGE" { default = "drover" }
@@ -16,7 +16,7 @@ target "drover" {
   platforms  = ["linux/amd64", "linux/arm64"]
   tags       = ["${IMAGE}:${VERSION}"]
   args       = { VERSION = VERSION, REVISION = REVISION, CREATED = CREATED }
-  # Annotations are what registries show; labels are what a running container has.
+  # Registries display annotations. Labels are visible on a running container.
   annotations = [
     "index:org.opencontainers.image.title=drover",
     "index:org.opencontainers.image.licenses=Apache-2.0",

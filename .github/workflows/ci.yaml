@@ -3,7 +3,7 @@ on:
   push: { branches: [main] }
   pull_request:
   schedule:
-    # Known vulnerabilities appear without a commit.
+    # New vulnerabilities are published even when the code does not change.
     - cron: '17 4 * * *'
 permissions:
   contents: read
@@ -49,7 +49,7 @@ jobs:
         with: { node-version: '24' }
       - run: npm run audit
       - run: npm audit signatures
-  # Looks for patterns of code that are known to be exploited.
+  # Scans for known vulnerable code patterns.
   code:
     runs-on: ubuntu-24.04
     permissions:

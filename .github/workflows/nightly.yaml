@@ -1,5 +1,5 @@
-# What takes too long for every commit: random input in quantity, faults at every boundary, and more at once than a machine
-# can do at once. Seeds are new each night and are printed, so that what was found can be made again.
+# Tests that are too slow for every commit: long fuzzing runs, fault injection at every boundary, and overload tests.
+# The random seeds change every night and are printed, so that failures can be reproduced.
 name: Nightly
 on:
   schedule:
@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          # A test that passes only at the second try is a fault here.
+          # A test that passes only on retry counts as a failure here.
           - test -- --strict --nightly
           - fuzz -- --cases 100000
           - faults -- --faults 330 --seed ${{ github.run_number }}
@@ -35,14 +35,14 @@ jobs:
           - bench -- scale retained commands image
           - mutation-check
           - test:big -- --exclude 'test/big/{manual,screenshots,site,terraform,upgrade}/**'
-          # Every command of the manual, and its site in a browser: Chrome is there.
+          # Runs every command in the manual, and tests the site in the runner's preinstalled Chrome.
           - test:big -- test/big/manual test/big/screenshots test/big/site
           - test:big -- test/big/upgrade
           # Both engines with a real provider, and 500 runs at once.
           - test:big -- test/big/terraform
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-        # All commits: one of the builds that are upgraded is an older one.
+        # Fetch all commits, because the upgrade tests build an older version.
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with: { node-version: '24' }
@@ -53,7 +53,7 @@ jobs:
       - if: contains(matrix.command, 'test/big/screenshots')
         run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends prometheus
       - run: npm ci && npm run ${{ matrix.command }}
-  # The jobs above run the newest Kubernetes that is supported. Programs on the PATH come before those.
+  # The jobs above use the newest supported Kubernetes version. Binaries on the PATH take precedence over that default.
   oldest-kubernetes:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

@@ -1,5 +1,5 @@
-# A tag makes an image with provenance and a bill of materials, and the files of the release: both attested without a key of
-# ours, the files signed with the release key too, for those who check them without a network.
+# Pushing a tag builds the image, with provenance and an SBOM, and the release files. Both get keyless attestations. The
+# files are also signed with the release key, for offline verification.
 name: Release
 on:
   push: { tags: ['v*'] }
@@ -25,7 +25,8 @@ jobs:
       - run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
       - run: npm ci
       - run: npm run audit
-      # Refuses a tag that is not of this version, a changelog without its date, and histories that were not recorded.
+      # Fails if the tag does not match the version, the changelog has no release date, or workflow histories were not
+      # recorded.
       - run: |
           npm run release -- --to release --tag "$GITHUB_REF_NAME" --image "$IMAGE" \
             --homepage "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \

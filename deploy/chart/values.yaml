@@ -1,28 +1,28 @@
-# Values of Drover's chart. values.schema.json refuses what is not listed here; README.md explains the decisions behind them.
+# Default values for the Drover chart. values.schema.json rejects unknown keys. README.md explains the design decisions.
 
 image:
   repository: drover
-  # Empty: the release of this chart.
+  # Defaults to the chart's appVersion.
   tag: ''
-  # sha256:…; wins over the tag.
+  # An image digest (sha256:…). Set either the tag or the digest.
   digest: ''
   pullPolicy: IfNotPresent
-# Secrets with credentials of the registry, in the namespace of the installation: [{ name: registry }].
+# Image pull Secrets in the release namespace, such as [{ name: registry }].
 imagePullSecrets: []
 
-# Labels of every object that the chart makes.
+# Labels added to every object that the chart creates.
 commonLabels: {}
 
 crds:
-  # The definitions of the kinds, brought up to date by every `helm upgrade`. They stay when the release is uninstalled, and
-  # with them all plans. false: somebody else applies deploy/crds, before each upgrade.
+  # Install the CRDs and update them on every `helm upgrade`. The CRDs, and therefore all plans, are kept on uninstall.
+  # If false, apply deploy/crds yourself before each upgrade.
   install: true
 
 rbac:
-  # false: somebody else grants what deploy/rbac and deploy/webhook/rbac.yaml list.
+  # If false, grant the permissions in deploy/rbac and deploy/webhook/rbac.yaml yourself.
   create: true
-  # ClusterRoles for people: drover-view and drover-edit, which are added to view, edit and admin; drover-operator and
-  # drover-driller, which are bound by namespace.
+  # Create ClusterRoles for users. drover-view and drover-edit are aggregated into view, edit and admin. Bind
+  # drover-operator and drover-driller per namespace.
   userRoles: true
 
 temporal:
@@ -43,90 +43,97 @@ temporal:
   # temporal-frontend.temporal:7233.
   address: ''
   namespace: default
-  # HOST:PORT of Temporal's Web UI: no action reaches it. Empty: ports 8233 and 8080 of Temporal's host.
+  # HOST:PORT of the Temporal Web UI, which actions are blocked from reaching. If empty, ports 8233 and 8080 of the
+  # Temporal host are blocked.
   ui: temporal-web.temporal:8080
   apiKey:
-    # Secret with the key, in the namespace of the installation. Needs tls.enabled.
+    # Secret in the release namespace that holds the API key. Requires tls.enabled.
     secret: ''
     key: api-key
   tls:
     enabled: false
-    # Name in the server's certificate, where it is not the host of the address.
+    # Server name to verify in the certificate, if it differs from the host in the address.
     serverName: ''
-    # Secret with the authorities that the server's certificate is checked with. Empty: those of the image.
+    # Secret with the CA bundle that verifies the server certificate. If empty, the image's CAs are used.
     caSecret: ''
     caKey: ca.crt
-    # Secret with tls.crt and tls.key, by which Drover says who it is (mTLS).
+    # Secret with the client certificate for mTLS (tls.crt and tls.key).
     clientSecret: ''
 
 encryption:
-  # Secret with the ring of keys that payloads in Temporal are encrypted with (docs/operate/encryption.md). Empty: in the clear.
+  # Secret with the keyring that encrypts payloads in Temporal (docs/operate/encryption.md). If empty, payloads are not
+  # encrypted.
   secret: ''
 
-# Moment, RFC 3339, at most 24 hours ahead, until which runs go on that a release without seals has begun.
+# Until this time (RFC 3339, at most 24 hours ahead), runs started by a release without seals may continue.
 acceptUnsealedUntil: ''
 
 logLevel: info
 
-# Traces of runs, sent to a collector by OTLP over HTTP (docs/operate/observability.md#traces).
+# Export traces of runs to a collector with OTLP over HTTP (docs/operate/observability.md#traces).
 tracing:
-  # URL of the collector, such as http://collector.observability:4318. Empty: there are no traces.
+  # Collector URL, such as http://collector.observability:4318. If empty, tracing is disabled.
   endpoint: ''
   # http/protobuf or http/json.
   protocol: http/protobuf
-  # Secret with what the collector asks for, under the key `headers`: name=value pairs with commas between them.
+  # Secret with request headers for the collector, under the key `headers`, as comma-separated name=value pairs.
   headersSecret: ''
-  # Share of runs that are traced, from 0 to 1. A run that is begun within a trace of somebody else's goes with that one.
+  # Fraction of runs to trace, from 0 to 1. A run that starts inside an existing trace follows that trace's sampling
+  # decision.
   ratio: 1
 
 profiles:
-  # Lets those who may take profiles of bridge and worker, at port 6060 of the loopback interface of each pod
+  # Let authorized users profile the bridge and the worker, on port 6060 of each pod's loopback interface
   # (docs/operate/observability.md#profiles).
   enabled: false
 
-# Which hosts actions may reach over HTTP and mail: names, *.domain, addresses or CIDRs.
+# Hosts that actions may reach over HTTP and SMTP: host names, *.domain, IP addresses or CIDRs.
 egress:
-  # Empty: everything but loopback, link-local, cloud metadata, the cluster's API, Temporal and Drover itself.
+  # If empty, everything is allowed except loopback, link-local, cloud metadata, the Kubernetes API, Temporal and Drover
+  # itself.
   allow: []
   deny: []
-  # HOST:PORT of what only Drover may reach and cannot know by itself: an Ingress of Temporal's Web UI, a codec endpoint.
+  # Internal endpoints (HOST:PORT) that actions must never reach and that Drover cannot discover, such as an Ingress for
+  # the Temporal Web UI or a codec endpoint.
   never: []
 
-# Admission: what is wrong is refused at once, and who asks is checked. Without it, both are seen in status only.
+# The admission webhook rejects invalid objects and checks the requester's permissions. Without it, problems are
+# reported only in status.
 webhook:
   enabled: true
   certificates:
-    # bridge: the bridge makes and renews them. cert-manager: a Certificate. secret: somebody else keeps them.
+    # bridge: the bridge issues and renews them. cert-manager: the chart creates a Certificate. secret: you manage them.
     from: bridge
-    # Life of the certificates that the bridge or cert-manager makes.
+    # Lifetime of the certificates that the bridge or cert-manager issues.
     life: 2160h
-    # from: secret. Holds tls.crt, tls.key and ca.crt.
+    # For `from: secret`. The Secret must contain tls.crt, tls.key and ca.crt.
     secret: ''
-    # from: cert-manager. { kind, name, group }; empty: an authority of this installation's own.
+    # For `from: cert-manager`: { kind, name, group }. If empty, the chart creates a CA for this installation.
     issuer: {}
 
-# For each namespace with plans: what the worker needs there, and who may run plans. The service accounts themselves, and
-# what they may do, are the team's. The namespaces have to be there.
+# RBAC for each namespace that holds plans: the worker's permissions there, and who may run plans. The namespaces must
+# already exist. The chart does not create the ServiceAccounts or grant them permissions.
 #
 #   - name: shop
-#     serviceAccounts: [shop-dr]        # that plans may act as
-#     parameterValues: true             # parameters with valueFrom: the bridge reads them as these accounts
-#     operators:                        # may run plans as these accounts
+#     serviceAccounts: [shop-dr]        # ServiceAccounts that plans may act as
+#     parameterValues: true             # let the bridge resolve valueFrom parameters as these accounts
+#     operators:                        # subjects that may run plans as these accounts
 #       - { kind: Group, name: shop-on-duty }
 planNamespaces: []
 
 clusternet:
-  # Lets the worker call Clusternet's proxy, to see in member clusters what waitReady waits for.
+  # Let the worker call Clusternet's proxy, so that waitReady can check readiness in member clusters.
   enabled: false
 
-# Of the pods of all programs. Drover is needed when nodes are short: give it a class that is not evicted first.
+# PriorityClass for all Drover pods. Drover is needed most when nodes are scarce, so choose a class that is not evicted
+# first.
 priorityClassName: ''
 
 bridge:
   replicas: 2
-  # Flags of the bridge without the dashes, such as { plan-wait: 1m }: docs/reference/settings.md lists them.
+  # Bridge flags without the leading dashes, such as { plan-wait: 1m }. See docs/reference/settings.md.
   settings: {}
-  # Lets people with the verb `decode` see in Temporal's Web UI what is encrypted.
+  # Let users who have the verb `decode` view encrypted payloads in the Temporal Web UI.
   codec:
     enabled: false
     # Origins of the Web UI, such as https://temporal.example.com.
@@ -152,9 +159,9 @@ bridge:
 
 worker:
   replicas: 2
-  # How long actions that run may go on when a worker is told to stop; its pod is given 15 s more.
+  # How long running actions may continue after a worker is asked to stop. The pod's grace period is 15 s longer.
   shutdownGraceSeconds: 30
-  # Variables of the worker as { max-activities: 400 } for DROVER_MAX_ACTIVITIES: docs/reference/settings.md lists them.
+  # Worker settings, such as { max-activities: 400 } for DROVER_MAX_ACTIVITIES. See docs/reference/settings.md.
   settings: {}
   resources:
     requests: { cpu: 250m, memory: 512Mi }
@@ -173,27 +180,29 @@ worker:
   extraVolumes: []
   extraVolumeMounts: []
 
-# drover-server, which keeps the states of Terraform runs (docs/terraform/server.md). Without it such runs wait, and say NoServer.
+# drover-server stores Terraform state (docs/terraform/server.md). Without it, Terraform runs wait with the reason
+# NoServer.
 server:
   enabled: false
   replicas: 2
-  # Secret with the ring of keys of the store. Keep a copy: lost keys are lost state.
+  # Secret with the keyring that encrypts the store. Back it up: state cannot be recovered without the keys.
   keysSecret: drover-server-keys
   # Secret with tls.crt, tls.key and ca.crt, for drover-server.NAMESPACE.svc.
   tlsSecret: drover-server-tls
-  # { kind, name, group } of an issuer of cert-manager that fills that Secret, ca.crt included. Empty: you keep it.
+  # The cert-manager issuer ({ kind, name, group }) that populates that Secret, including ca.crt. If empty, you manage
+  # the Secret.
   issuer: {}
-  # One of the two.
+  # Set exactly one of these.
   store:
     # Secret with the URL of a PostgreSQL database under the key `url`.
     databaseSecret: ''
-    # PersistentVolumeClaim for a store in files. Needs replicas: 1.
+    # PersistentVolumeClaim for a file-based store. Requires replicas: 1.
     claim: ''
-  # Where people's command lines reach it, through an Ingress of yours. Empty: its Service.
+  # URL at which users' CLIs reach the server through your Ingress. Defaults to the URL of its Service.
   url: ''
-  # Where run tasks reach port 8445 of its Service. Empty: no task is called.
+  # URL at which run tasks reach port 8445 of the Service. If empty, run tasks are not called.
   publicUrl: ''
-  # Flags of the server without the dashes, such as { store-connections: 20 }.
+  # Server flags without the leading dashes, such as { store-connections: 20 }.
   settings: {}
   resources:
     requests: { cpu: 100m, memory: 128Mi }
@@ -213,34 +222,35 @@ server:
   extraVolumeMounts: []
 
 monitoring:
-  # One of the two, for the Prometheus operator.
+  # Enable at most one of these. Both require the Prometheus Operator.
   podMonitor: { enabled: false, interval: 30s, labels: {} }
   serviceMonitor: { enabled: false, interval: 30s, labels: {} }
-  # The alerts, as Prometheus' operator reads them.
+  # Install the alerts as a PrometheusRule.
   prometheusRule: { enabled: false, labels: {} }
-  # The dashboards, as ConfigMaps that the sidecar of Grafana's chart looks for by its label.
+  # Install the dashboards as ConfigMaps, which the Grafana chart's sidecar discovers by label.
   dashboards: { enabled: false, labels: { grafana_dashboard: '1' }, annotations: {} }
-  # Histograms name traces. Needs tracing.endpoint, and Prometheus to keep exemplars.
+  # Attach trace exemplars to histograms. Requires tracing.endpoint, and exemplar storage in Prometheus.
   exemplars: false
 
-# Nothing reaches Drover but probes, scrapes and the API server; Drover reaches DNS, Temporal, the API server, and the worker
-# what actions reach.
+# Restrict ingress to probes, scrapes and the API server. Restrict egress to DNS, Temporal, the API server and, for the
+# worker, the targets of actions.
 networkPolicy:
   enabled: false
-  # Ranges of the cluster's pods and Services. Actions do not get into them by address; into namespaces they do, see below.
+  # The cluster's pod and Service CIDRs. They are excluded from the IP ranges that actions may reach; access inside the
+  # cluster is granted by namespace instead (see closedNamespaces).
   clusterRanges: []
-  # Where Temporal is. Not used with temporal.dev.enabled.
+  # NetworkPolicy peers that select Temporal. Ignored if temporal.dev.enabled is true.
   temporal:
     - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: temporal } }
-  # Namespaces that no action reaches, beside Drover's own.
+  # Namespaces that actions cannot reach, in addition to Drover's own.
   closedNamespaces: [temporal, kube-system]
-  # Where the collector of traces is; empty: anywhere, at the port of tracing.endpoint.
+  # Peers that select the trace collector. If empty, any destination is allowed on the port of tracing.endpoint.
   collector: []
-  # Where the API server is; empty: anywhere, at these ports.
+  # Peers that select the API server. If empty, any destination is allowed on apiServerPorts.
   apiServer: []
   apiServerPorts: [443, 6443]
-  # Ports that actions reach.
+  # Ports that actions may connect to.
   actionPorts: [80, 443, 8080, 8443, 465, 587]
-  # Where the database of drover-server is; empty: anywhere, at this port.
+  # Peers that select drover-server's database. If empty, any destination is allowed on databasePort.
   database: []
   databasePort: 5432

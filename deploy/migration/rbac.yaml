@@ -1,4 +1,4 @@
-# What migrations need on the global hub, on top of deploy/rbac. The rights of agents are in hub-agent/.
+# RBAC for migrations on the global hub, in addition to deploy/rbac. The agents' RBAC is in hub-agent/.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -12,7 +12,7 @@ rules:
     resources: [managedclustermigrations/status]
     verbs: [patch]
   # end of kinds
-  # Keys and transports of hubs.
+  # The key and transport of each hub.
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [managedclusters]
     verbs: [get]
@@ -29,7 +29,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-
 subjects:
   - { kind: ServiceAccount, name: drover-bridge, namespace: drover-system }
 ---
-# The result of each migration. Bind it in every namespace of --migration-namespaces.
+# For writing the result of each migration. Bind it in every namespace listed in --migration-namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -49,7 +49,7 @@ subjects:
   - { kind: ServiceAccount, name: drover-bridge, namespace: drover-system }
   - { kind: ServiceAccount, name: drover-migration, namespace: drover-system }
 ---
-# The locks of the queue, and the key of vouchers.
+# The queue's locks, and the key that signs tokens.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -100,7 +100,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-worker-
 subjects:
   - { kind: ServiceAccount, name: drover-worker, namespace: drover-system }
 ---
-# The worker acts as this account (--migration-service-account), and the gateway runs as it.
+# The worker impersonates this ServiceAccount (--migration-service-account), and the gateway runs as it.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -133,7 +133,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-
 subjects:
   - { kind: ServiceAccount, name: drover-migration, namespace: drover-system }
 ---
-# Credentials for a target. Bind it to drover-migration in the namespace of each hub that clusters may move to.
+# Credentials for a target hub. Bind it to drover-migration in the namespace of each hub that clusters may move to.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

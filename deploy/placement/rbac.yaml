@@ -1,4 +1,4 @@
-# Rights for placements: see docs/placement/overview.md. The worker acts on the hub as this account.
+# RBAC for placements (docs/placement/overview.md). The worker impersonates this ServiceAccount on the hub.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -57,7 +57,7 @@ subjects:
     name: drover-placement
     namespace: drover-system
 ---
-# Ramen's settings, and the keys of its S3 profiles: in the namespace that --ramen-namespace names.
+# Ramen's configuration and the credentials of its S3 profiles, in the namespace set by --ramen-namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -155,7 +155,7 @@ subjects:
     name: drover-bridge
     namespace: drover-system
 ---
-# For people who move applications and help those that are stuck. Bind it in their namespaces.
+# For users who move applications and recover stuck ones. Bind it in the applications' namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

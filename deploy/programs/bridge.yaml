@@ -1,4 +1,5 @@
-# The bridge: two replicas, both active. Needs deploy/crds, deploy/rbac/bridge.yaml and, for admission, deploy/webhook.
+# The bridge, with two active replicas. Requires deploy/crds, deploy/rbac/bridge.yaml and, for admission,
+# deploy/webhook.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

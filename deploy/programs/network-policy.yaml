@@ -1,8 +1,9 @@
-# Nothing reaches Drover but probes, scrapes and the API server's webhook calls; Drover reaches DNS, Temporal and the API
-# server, and the worker what actions reach over HTTP, HTTPS and mail. Which hosts those may be is decided by the worker's
-# own egress policy (DROVER_EGRESS_ALLOW), which also sees names and redirects; narrow the ports and blocks here to yours.
-# Whatever is allowed, no action may reach Temporal, its Web UI, a codec endpoint or Drover itself: the worker refuses them
-# by name and address (DROVER_EGRESS_NEVER), and drover-actions leaves their namespaces out.
+# Ingress is limited to probes, scrapes and the API server's webhook calls. Egress is limited to DNS, Temporal, the API
+# server and, for the worker, the HTTP, HTTPS and SMTP targets of actions. The worker's own egress policy
+# (DROVER_EGRESS_ALLOW) decides which hosts are allowed, and also checks host names and redirects. Narrow the ports and
+# CIDRs here to fit your cluster.
+# Actions must never reach Temporal, its Web UI, a codec endpoint or Drover itself. The worker blocks them by name and
+# address (DROVER_EGRESS_NEVER), and the drover-actions policy excludes their namespaces.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -22,7 +23,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: drover }
   policyTypes: [Ingress, Egress]
   ingress:
-    # Probes come from the node, scrapes from wherever Prometheus is.
+    # Probes come from the node, and Prometheus may scrape from anywhere.
     - ports: [{ port: 8081 }]
   egress:
     - to:
@@ -31,7 +32,7 @@ spec:
     - to:
         - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: temporal } }
       ports: [{ port: 7233 }]
-    # The API server: rarely a pod, so it can only be named by its port, or by an ipBlock of yours.
+    # The API server is usually not a pod, so it can be selected only by port, or by an ipBlock that you add.
     - ports: [{ port: 443 }, { port: 6443 }]
 ---
 apiVersion: networking.k8s.io/v1
@@ -56,20 +57,20 @@ spec:
     matchLabels: { app.kubernetes.io/name: drover, app.kubernetes.io/component: worker }
   policyTypes: [Egress]
   egress:
-    # Beyond the cluster.
+    # Destinations outside the cluster.
     - to:
         - ipBlock:
             cidr: 0.0.0.0/0
             except:
-              # Where clouds hand out credentials.
+              # Cloud metadata endpoints.
               - 169.254.0.0/16
-              # Pods and Services: write the ranges of your cluster. Temporal, its Web UI, the codec endpoint and Drover
-              # itself are among them; the rule below lets the others in.
+              # Replace these with your cluster's pod and Service CIDRs. They include Temporal, its Web UI, the codec
+              # endpoint and Drover itself. The next rule allows the other pods.
               - 10.244.0.0/16
               - 10.96.0.0/12
       ports:
         &ports [{ port: 80 }, { port: 443 }, { port: 8080 }, { port: 8443 }, { port: 465 }, { port: 587 }]
-    # Applications of the cluster.
+    # Applications in the cluster.
     - to:
         - namespaceSelector:
             matchExpressions:

@@ -1,4 +1,5 @@
-# The worker: carries actions out. Needs deploy/rbac/worker.yaml, and plan-namespace.yaml for each namespace with plans.
+# The worker runs actions. Requires deploy/rbac/worker.yaml, and plan-namespace.yaml for each namespace that holds
+# plans.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -16,7 +17,7 @@ spec:
       labels: *labels
     spec:
       serviceAccountName: drover-worker
-      # DROVER_SHUTDOWN_GRACE_SECONDS and a little more: running actions may finish.
+      # Slightly longer than DROVER_SHUTDOWN_GRACE_SECONDS, so that running actions can finish.
       terminationGracePeriodSeconds: 45
       securityContext:
         runAsNonRoot: true
@@ -32,8 +33,8 @@ spec:
             - { name: TEMPORAL_NAMESPACE, value: default }
             - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
-            # No action reaches these, whatever is allowed. Name all addresses of the Web UI, an Ingress included, and a codec
-            # endpoint; a block such as 10.244.0.0/16:7243 covers the pods behind a Service.
+            # Actions can never reach these, regardless of the allow list. List every address of the Web UI, including
+            # any Ingress, and of a codec endpoint. A CIDR such as 10.244.0.0/16:7243 covers the pods behind a Service.
             - { name: DROVER_TEMPORAL_UI, value: 'temporal-web.temporal:8080' }
             - name: DROVER_EGRESS_NEVER
               value: drover-webhook.drover-system:443
@@ -53,7 +54,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          # Configurations of Terraform runs are fetched into it.
+          # The worker downloads Terraform configurations here.
           volumeMounts: [{ name: tmp, mountPath: /tmp }]
       volumes: [{ name: tmp, emptyDir: {} }]
 ---

@@ -1,5 +1,5 @@
-# What the bridge may do: read and write the kinds of Drover, keep snapshots, tell events. No action of a plan is
-# carried out by the bridge.
+# The bridge's permissions: read and write Drover's custom resources, store snapshots and emit Events. The bridge never
+# runs a plan's actions.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -65,21 +65,21 @@ rules:
     resources: [terraformruns]
     verbs: [create, delete]
   # end of kinds
-  # Snapshots of what runs execute, in the plans' namespaces; those that no execution names are removed.
+  # Run snapshots in the plans' namespaces. The bridge deletes those that no execution references.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # Whether the controller that it takes over from still runs. Not needed with DROVER_PREVIOUS_CONTROLLER="".
+  # To check whether the previous controller is still running. Not needed with DROVER_PREVIOUS_CONTROLLER="".
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [get, list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
@@ -98,8 +98,8 @@ subjects:
     name: drover-bridge
     namespace: drover-system
 ---
-# The keys by which bridge and worker vouch for what passes through Temporal: the first bridge makes them. And the words by
-# which this installation claims its cluster id.
+# The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
+# installation's claim on its cluster ID. The first bridge to start creates the keys.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -120,7 +120,7 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get, update]
-  # By which bridges know of each other.
+  # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
@@ -139,7 +139,7 @@ subjects:
     name: drover-bridge
     namespace: drover-system
 ---
-# Only for the codec endpoint (--codec-port): who asks, and may they decode?
+# Only for the codec endpoint (--codec-port), to authenticate callers and check that they may decode.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

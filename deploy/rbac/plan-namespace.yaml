@@ -1,7 +1,7 @@
-# An example for one namespace with plans, here "shop". Replace the namespace, and give the service account the rights
-# that the actions of its plans need.
+# Example RBAC for one namespace that holds plans, here "shop". Replace the namespace, and grant the ServiceAccount the
+# permissions that the plans' actions need.
 #
-# 1. The account that plans name in spec.serviceAccountName, and what it may do.
+# 1. The ServiceAccount that plans name in spec.serviceAccountName, and its permissions.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -14,7 +14,7 @@ metadata:
   name: shop-dr
   namespace: shop
 rules:
-  # Job actions: run, wait, read the last lines of the log, delete on timeout and revert.
+  # Job actions: create and watch the Job, read the end of its log, and delete it on timeout or revert.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, patch, delete]
@@ -43,7 +43,7 @@ subjects:
     name: shop-dr
     namespace: shop
 ---
-# 2. The worker may act as this one account.
+# 2. The worker may impersonate only this ServiceAccount.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -68,12 +68,12 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-  # Only for parameters with valueFrom: the bridge looks their values up as this account before a run starts.
+  # Needed only for valueFrom parameters, which the bridge resolves as this ServiceAccount before a run starts.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
 ---
-# 3. The worker reads the runs' snapshots here and keeps the state before actions.
+# 3. The worker reads run snapshots here, and stores the state of objects before actions change them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -88,8 +88,8 @@ subjects:
     name: drover-worker
     namespace: drover-system
 ---
-# 4. Who may run plans here: name the people on duty. The ClusterRole is in users.yaml; the Role lets them have plans act
-#    as this one account, without letting them act as it themselves.
+# 4. The users who may run plans here, such as the on-call team. The ClusterRole is in users.yaml. The Role lets them run
+#    plans as this ServiceAccount, without letting them impersonate it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

@@ -1,5 +1,5 @@
-# Only where profiles of the programs can be taken (DROVER_PROFILE_PORT, docs/operate/observability.md#profiles): lets bridge and
-# worker ask the API server whose token a caller has sent, and whether he may.
+# Needed only if profiling is enabled (DROVER_PROFILE_PORT, docs/operate/observability.md#profiles). Lets the bridge and
+# the worker authenticate and authorize callers through the API server.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -28,8 +28,8 @@ subjects:
     name: drover-worker
     namespace: drover-system
 ---
-# For whoever looks for what takes time or memory; bind it by a ClusterRoleBinding. A heap snapshot is left out on purpose:
-# it holds all that the program has in memory, the keys of seals and Secrets of plans among them.
+# For users who investigate CPU or memory usage. Bind it with a ClusterRoleBinding. Heap snapshots are deliberately
+# excluded: they contain all process memory, including the seal keys and the Secrets that plans use.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

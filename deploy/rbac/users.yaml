@@ -1,5 +1,5 @@
-# What people may do with plans. The first two add to the ClusterRoles view, edit and admin of Kubernetes, so that whoever
-# has those in a namespace has these too. Verbs beside those of the API are explained in docs/plans/permissions.md.
+# ClusterRoles for users. The first two are aggregated into the built-in view, edit and admin ClusterRoles, so users
+# with those roles in a namespace get these permissions too. docs/plans/permissions.md explains the custom verbs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -20,8 +20,8 @@ rules:
     verbs: [get, list, watch]
   # end of kinds
 ---
-# Everything but status, which is the bridge's alone. Those who have edit may impersonate the service accounts of their
-# namespace already, so they may also use them.
+# Everything except status, which only the bridge writes. Users with the edit role can already impersonate the
+# ServiceAccounts in their namespace, so they also get the verb "use" on them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -51,13 +51,13 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-  # Pools of hosts that runs may be carried out on, by name; there are no objects of this kind.
+  # The host pools that runs may use, by name. This resource exists only for RBAC and has no objects.
   - apiGroups: [iac.drover.dev]
     resources: [agentpools]
     verbs: [use]
 ---
-# For the people on duty, by a RoleBinding in a namespace: they run plans and write none. They also need the verb "use" on
-# the service accounts that the plans act as, by name: see plan-namespace.yaml.
+# For on-call users, who can run plans but not edit them. Bind it with a RoleBinding. They also need the verb "use" on
+# each ServiceAccount that the plans act as; see plan-namespace.yaml.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -89,7 +89,7 @@ rules:
     verbs: [get]
   # end of kinds
 ---
-# For those who rehearse only: drills, and cleaning up after them.
+# For users who only run drills and clean up after them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -108,7 +108,7 @@ rules:
     verbs: [create, patch]
   # end of kinds
 ---
-# For those who only look ahead: plans of workspaces that others apply. They also need the verb "use" on the accounts.
+# For users who plan workspaces but do not apply them. They also need the verb "use" on the ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -130,7 +130,7 @@ rules:
     verbs: [get]
   # end of kinds
 ---
-# For those who answer for what others apply: they approve, reject and override, and start nothing.
+# For reviewers, who approve, reject and override other users' runs but cannot start runs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

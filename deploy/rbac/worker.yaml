@@ -1,5 +1,5 @@
-# What the worker may do by itself. Actions of plans act as the plans' own service accounts, by impersonation: see
-# plan-namespace.yaml, which is applied once for each namespace that holds plans.
+# The worker's own permissions. Actions impersonate their plan's ServiceAccount; see plan-namespace.yaml, which you
+# apply once for each namespace that holds plans.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -16,7 +16,7 @@ kind: ClusterRole
 metadata:
   name: drover-worker
 rules:
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
@@ -45,8 +45,8 @@ subjects:
     name: drover-worker
     namespace: drover-system
 ---
-# How Clusternet's proxy is called, to see in member clusters what waitReady waits for. Leave these two out where
-# Clusternet is not installed: see docs/plans/clusternet.md.
+# For calling Clusternet's proxy, so that waitReady can check readiness in member clusters. Omit these two rules if
+# Clusternet is not installed; see docs/plans/clusternet.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -73,8 +73,7 @@ subjects:
     name: drover-worker
     namespace: drover-system
 ---
-# The keys by which the worker tells what bridge and worker vouch for from what was forged, and the words by which this
-# installation claims its cluster id.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -104,17 +103,17 @@ subjects:
     name: drover-worker
     namespace: drover-system
 ---
-# Bound by RoleBindings only, so that it reaches the namespaces of plans and no others.
+# Bind it only with RoleBindings, so that it applies only to namespaces that hold plans.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: drover-worker-plans
 rules:
-  # Snapshots of what runs execute.
+  # Run snapshots.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]
-  # The state of objects before an action changes them: what a revert restores.
+  # The state of objects before an action changes them, which a revert restores.
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]

@@ -1,6 +1,6 @@
 #!/bin/sh
-# One-shot: creates the Temporal namespace when it is not there. The bridge registers its search attributes itself.
-# TEMPORAL_ADDRESS and TEMPORAL_NAMESPACE are read by the temporal program too.
+# Creates the Temporal namespace if it does not exist, then exits. The bridge registers its own search attributes. The
+# temporal CLI also reads TEMPORAL_ADDRESS and TEMPORAL_NAMESPACE.
 set -eu
 
 : "${TEMPORAL_ADDRESS:?}" "${TEMPORAL_NAMESPACE:?}"
@@ -8,7 +8,7 @@ attempt=0
 until temporal operator cluster health >/dev/null 2>&1; do
   attempt=$((attempt + 1))
   if [ "${attempt}" -ge 60 ]; then
-    echo "Temporal at ${TEMPORAL_ADDRESS} does not answer" >&2
+    echo "Temporal at ${TEMPORAL_ADDRESS} is not responding" >&2
     exit 1
   fi
   sleep 1

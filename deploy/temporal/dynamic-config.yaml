@@ -1,12 +1,12 @@
-# Temporal's task queues are polled at most so many times a second for each history shard. The default of 20 adds up to
-# 50 ms to every step of a run.
+# The maximum number of times per second that each history shard polls its internal task queues. The default of 20 adds
+# up to 50 ms to every step of a run.
 history.transferProcessorMaxPollRPS:
   - value: 2000
 history.timerProcessorMaxPollRPS:
   - value: 2000
 history.outboundProcessorMaxPollRPS:
   - value: 2000
-# A timer may fire so much late, for history hosts whose clocks differ. The default of a second is more than the quiet time
-# before a status step. Raise it to what the clocks of several hosts may differ by.
+# How late a timer may fire, to allow for clock skew between history hosts. The default of one second is longer than the
+# debounce delay before a status update. With several hosts, raise it to their maximum clock skew.
 history.timerProcessorMaxTimeShift:
   - value: 10ms

@@ -1,5 +1,5 @@
 #!/bin/sh
-# One-shot: creates Temporal's two databases and brings their schemas up to date. Every step may be repeated.
+# Creates Temporal's two databases, updates their schemas and exits. Every step is idempotent.
 # Connection settings come from the tool's own SQL_* variables.
 set -eu
 

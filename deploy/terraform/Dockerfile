@@ -1,5 +1,5 @@
-# Drover's image with what Terraform runs need: git for workers that fetch repositories; an engine, and a shell for
-# provisioners, for Jobs. The context is a folder with your engines, programs called terraform... or tofu...:
+# The Drover image plus the tools that Terraform runs need: git, for workers that fetch repositories, and an engine and
+# a shell for provisioners, for Jobs. The build context is a folder of engine binaries named terraform... or tofu...:
 #   docker build -f deploy/terraform/Dockerfile --build-arg DROVER=drover:0.2.0 -t drover-terraform:0.2.0 engines/
 ARG DROVER=drover:0.2.0
 # A Debian base image with apt, whose glibc is at least as new as the Node.js of DROVER needs.

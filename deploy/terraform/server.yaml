@@ -1,13 +1,14 @@
-# drover-server on a database: where states, plans and records of Terraform runs are (docs/terraform/server.md). It needs three Secrets
-# in drover-system: drover-server-keys (the ring: one entry for each key, and "active"), drover-server-store (url, of
-# PostgreSQL 15 or newer) and drover-server-tls (tls.crt, tls.key, ca.crt, for the name below).
+# drover-server with a database store. It holds the state, plans and records of Terraform runs
+# (docs/terraform/server.md). It requires three Secrets in drover-system: drover-server-keys (the keyring: one entry per
+# key, plus "active"), drover-server-store (url, for PostgreSQL 15 or later) and drover-server-tls (tls.crt, tls.key and
+# ca.crt, for the host name below).
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: drover-server
   namespace: drover-system
 ---
-# Who somebody is, and what they may: nothing else of a cluster concerns it.
+# The server only authenticates and authorizes its callers. It needs no other access to the cluster.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -50,13 +51,13 @@ spec:
       labels: *labels
     spec:
       serviceAccountName: drover-server
-      # Requests that go on may end.
+      # Lets in-flight requests finish.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       containers:
@@ -121,7 +122,7 @@ spec:
       app.kubernetes.io/name: drover
       app.kubernetes.io/component: server
 ---
-# Where the command line finds it.
+# The CLI discovers the server here.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -155,8 +156,9 @@ subjects:
     kind: Group
     name: system:authenticated
 ---
-# Bridge, worker, runners in Jobs of any namespace and people's engines reach it, with a token. It reaches its database, and
-# by drover-both of deploy/programs/network-policy.yaml the API server; narrow the database to yours.
+# The bridge, the worker, runner Jobs in any namespace and users' Terraform engines connect to the server with a token.
+# The server connects to its database and, through drover-both in deploy/programs/network-policy.yaml, to the API
+# server. Narrow the database rule to your database.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -171,7 +173,7 @@ spec:
   egress:
     - ports: [{ port: 5432 }]
 ---
-# Bridge and worker reach it.
+# Lets the bridge and the worker connect to the server.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

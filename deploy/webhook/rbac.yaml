@@ -1,5 +1,5 @@
-# What the bridge may do beyond deploy/rbac/bridge.yaml when it serves admission: keep its certificates and tell the API
-# server about them.
+# Permissions that the bridge needs to serve the admission webhook, in addition to deploy/rbac/bridge.yaml: it manages
+# its certificates and publishes the CA bundle to the API server.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -33,17 +33,17 @@ kind: ClusterRole
 metadata:
   name: drover-webhook
 rules:
-  # Its authorities, and with DROVER_WEBHOOK_REGISTER=true all of them.
+  # To update the CA bundle or, with DROVER_WEBHOOK_REGISTER=true, the whole webhook configurations.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations, mutatingwebhookconfigurations]
     resourceNames: [drover]
     verbs: [get, patch]
-  # Whether a namespace is going away: then nothing in it is protected. And which have admission switched off: answers to
-  # approvals do not count there.
+  # To check whether a namespace is terminating, in which case its objects are not protected, and whether it has
+  # admission disabled, in which case approval responses in it are ignored.
   - apiGroups: ['']
     resources: [namespaces]
     verbs: [get, list, watch]
-  # Who may execute, revert, cancel, approve and drill which plan, and use which account.
+  # To check who may execute, revert, cancel, approve or drill a plan, and who may use a ServiceAccount.
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
@@ -61,7 +61,7 @@ subjects:
     name: drover-bridge
     namespace: drover-system
 ---
-# Not needed when somebody else keeps the configurations (DROVER_WEBHOOK_REGISTER=false).
+# Not needed if you manage the webhook configurations yourself (DROVER_WEBHOOK_REGISTER=false).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

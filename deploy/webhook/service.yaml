@@ -1,4 +1,4 @@
-# How the API server reaches the bridge. The bridge's pods carry these labels and are started with
+# The Service through which the API server calls the webhook. The bridge's pods must have these labels and run with
 # DROVER_WEBHOOK_PORT=9443 and DROVER_WEBHOOK_HOST=0.0.0.0.
 apiVersion: v1
 kind: Service

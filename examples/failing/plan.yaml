@@ -42,7 +42,7 @@ subjects:
     name: shop-dr
     namespace: shop-failing
 ---
-# failurePolicy Continue: the second action fails, the third runs all the same.
+# failurePolicy Continue: the second action fails, and the third still runs.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata:
@@ -62,7 +62,7 @@ spec:
             name: status-page
           data:
             text: We are moving to another site.
-    # There is no such ConfigMap, and Patch does not make one.
+    # This ConfigMap does not exist, and Patch does not create it.
     - name: intranet-page
       type: KubernetesResource
       resource:
@@ -74,7 +74,7 @@ spec:
             name: intranet-page
           data:
             text: The shop is moving to another site.
-      # A Patch must say how it is undone. This one will have nothing to undo.
+      # A Patch must define its rollback. This one will have nothing to undo.
       rollback:
         resource:
           operation: Patch
@@ -97,7 +97,7 @@ spec:
           data:
             text: Orders are accepted again in a few minutes.
 ---
-# failurePolicy FailFast, the default: after the first failed action the rest is skipped.
+# failurePolicy FailFast (the default): the actions after the first failure are skipped.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata:
@@ -175,12 +175,12 @@ spec:
   serviceAccountName: shop-dr
   failurePolicy: Stop
   stages:
-    # Continue: this stage may fail; the plan goes on.
+    # Continue: the plan continues even if this stage fails.
     - name: notices
       failurePolicy: Continue
       workflows:
         - workflowRef: { name: write-notices }
-    # FailFast: the first failed workflow cancels those that run beside it.
+    # FailFast: the first failed workflow cancels the others that are running in parallel.
     - name: databases
       parallel: true
       failurePolicy: FailFast
@@ -198,7 +198,7 @@ spec:
           params:
             - { name: database, value: customers }
             - { name: seconds, value: '60' }
-    # Never starts: the plan's own policy is Stop.
+    # This stage never starts, because the plan's failure policy is Stop.
     - name: announce
       workflows:
         - workflowRef: { name: write-notices }

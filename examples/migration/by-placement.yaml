@@ -1,4 +1,4 @@
-# Whatever the Placement in on-hub-a/ selects when the migration starts.
+# Migrates the clusters that the Placement in on-hub-a/ selects when the migration starts.
 apiVersion: global-hub.open-cluster-management.io/v1alpha1
 kind: ManagedClusterMigration
 metadata:

@@ -1,4 +1,4 @@
-# cluster6 will not reach hub-a. The timeout is short for the sake of the example: real klusterlets need minutes.
+# cluster6 will fail to reach hub-a. The timeout is short for this example; real klusterlets need minutes.
 apiVersion: global-hub.open-cluster-management.io/v1alpha1
 kind: ManagedClusterMigration
 metadata:

@@ -1,4 +1,4 @@
-# Another pair of hubs, so it does not wait for by-list.yaml.
+# This migration uses a different pair of hubs, so it does not wait for by-list.yaml.
 apiVersion: global-hub.open-cluster-management.io/v1alpha1
 kind: ManagedClusterMigration
 metadata:

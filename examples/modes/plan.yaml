@@ -1,5 +1,5 @@
-# One plan that installs, upgrades and deletes, as those made from a chart do: with hooks, a value that is looked up when
-# the run starts, and a roll-out that goes from cluster to cluster.
+# One plan that installs, upgrades and deletes, like a plan generated from a Helm chart. It has hooks, a parameter that
+# is resolved when the run starts, and a cluster-by-cluster rollout.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -33,7 +33,7 @@ template:
   data:
     currency: EUR
 ---
-# What the plan acts as. It reads the release, keeps two ConfigMaps, and rolls out.
+# The plan's permissions: read the release, manage two ConfigMaps and roll out the application.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -67,7 +67,7 @@ subjects:
     name: lifecycle
     namespace: shop-modes
 ---
-# What Clusternet says of its roll-out stands in namespaces of the clusters.
+# Clusternet reports rollout status in each cluster's namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -103,7 +103,8 @@ spec:
     - name: version
       required: true
   actions:
-    # In mode Install only, and first, wherever it stands. What it makes is gone when it has done its work.
+    # This hook runs only in Install mode, and runs first regardless of its position. Its object is deleted when it
+    # succeeds.
     - name: check-quota
       type: KubernetesResource
       hookType: pre-install
@@ -130,7 +131,7 @@ spec:
           data:
             version: "{{ .params.version }}"
             written-by: "{{ .mode }}"
-    # A Subscription for each site, one site after the other.
+    # Creates one Subscription per site, one site at a time.
     - name: roll-out
       type: Subscription
       when: mode == "install" || mode == "upgrade"
@@ -172,7 +173,7 @@ metadata:
   namespace: shop-modes
 spec:
   serviceAccountName: lifecycle
-  # Looked up once, when a run starts; a revert goes by what was found then.
+  # Resolved once, when the run starts. A revert uses the same value.
   globalParams:
     - name: version
       valueFrom:

@@ -1,4 +1,4 @@
-# One plan that runs another: the inner one can also be run, looked at and reverted by itself.
+# A plan that runs another plan. You can also run, inspect and revert the inner plan on its own.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -16,7 +16,8 @@ spec:
         resource:
           operation: Patch
           manifest: '{ apiVersion: v1, kind: ConfigMap, metadata: { name: shop-database }, data: { writeTo: "{{ .params.from }}" } }'
-    # Rollbacks run in reverse order: that of the wait asks for the way back, and that of the request waits for it.
+    # Rollbacks run in reverse order: the wait's rollback requests the switch back, and the request's rollback waits for
+    # it.
     - name: request-switchover
       type: KubernetesResource
       resource:

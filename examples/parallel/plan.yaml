@@ -42,7 +42,7 @@ subjects:
     name: shop-dr
     namespace: shop-parallel
 ---
-# With a dependsOn the actions form a graph: both probes run at once, and what comes next reads how they ended.
+# With dependsOn, the actions form a graph: both probes run in parallel, and later actions read their results.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata:
@@ -163,7 +163,7 @@ spec:
     - name: inventory
       workflows:
         - workflowRef: { name: inventory }
-    # These two are ready together and run together.
+    # These two stages become ready at the same time and run in parallel.
     - name: front-caches
       dependsOn: [inventory]
       parallel: true
@@ -186,7 +186,7 @@ spec:
           params: [{ name: cache, value: films }, { name: seconds, value: '1' }]
         - workflowRef: { name: warm-cache }
           params: [{ name: cache, value: games }, { name: seconds, value: '1' }]
-    # Skipped by its own condition, which does not hold up what depends on it.
+    # This stage is skipped by its condition, which does not block the stages that depend on it.
     - name: page-duty-officer
       dependsOn: [front-caches]
       when: runMode == "Emergency"

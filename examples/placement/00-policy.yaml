@@ -1,4 +1,4 @@
-# Two managed clusters, each with the store that keeps what describes its volumes, and how often volumes are synced between them.
+# Two managed clusters, each with an S3 store for volume metadata, and the interval at which volumes are replicated.
 apiVersion: ramendr.openshift.io/v1alpha1
 kind: DRCluster
 metadata:

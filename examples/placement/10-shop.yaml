@@ -1,11 +1,11 @@
-# An application with one volume, protected, and deployed to east.
+# A protected application with one volume, deployed to east.
 apiVersion: cluster.open-cluster-management.io/v1beta1
 kind: Placement
 metadata:
   name: shop
   namespace: retail
   annotations:
-    # The DRPlacementControl decides, not the scheduler of the hub.
+    # The DRPlacementControl selects the cluster, not the hub's scheduler.
     cluster.open-cluster-management.io/experimental-scheduling-disable: 'true'
 spec: {}
 ---
@@ -21,7 +21,8 @@ spec:
     matchLabels: { app: shop }
   preferredCluster: east
 ---
-# On a real hub this is in Git, and an ApplicationSet deploys it where the Placement is decided. Here the simulated clusters do.
+# On a real hub, this is in Git and an ApplicationSet deploys it to the cluster that the Placement selects. Here, the
+# simulated clusters deploy it.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-# Two more of the same shape, for the plan.
+# Two more applications like the shop, for the plan.
 apiVersion: cluster.open-cluster-management.io/v1beta1
 kind: Placement
 metadata:

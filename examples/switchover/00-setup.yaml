@@ -1,10 +1,10 @@
-# The web shop as it is before anything happens: it runs on site-a, site-b stands by.
+# The initial state of the web shop: it runs on site-a, and site-b is on standby.
 apiVersion: v1
 kind: Namespace
 metadata:
   name: shop
 ---
-# What the shop's components read: where to find the database and which site is the active one.
+# The shop's configuration: the database address and the active site.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -23,7 +23,7 @@ data:
   active-site: site-a
   currency: EUR
 ---
-# The application, in Clusternet's terms: Manifests hold the objects, a Subscription says which clusters run them.
+# The application in Clusternet: Manifests hold the objects, and a Subscription selects the clusters that run them.
 apiVersion: apps.clusternet.io/v1alpha1
 kind: Manifest
 metadata:
@@ -104,7 +104,7 @@ spec:
       name: web
       namespace: shop
 ---
-# The account that the plan acts as. It may do what this plan does, and nothing else.
+# The ServiceAccount that the plan acts as. It has only the permissions that this plan needs.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -147,7 +147,7 @@ subjects:
     name: shop-dr
     namespace: shop
 ---
-# Localizations live in the namespace of a member cluster; Descriptions there say what has been applied.
+# Localizations are in each member cluster's namespace. The Descriptions there report what has been applied.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -162,7 +162,7 @@ rules:
   - apiGroups: [clusters.clusternet.io]
     resources: [managedclusters]
     verbs: [get, list, watch]
-  # With it a Subscription is not done before its objects are ready in the member clusters themselves.
+  # With this permission, a Subscription action waits until its objects are ready in the member clusters.
   - apiGroups: ['']
     resources: [secrets]
     resourceNames: [child-cluster-deployer]

@@ -1,4 +1,4 @@
-# Six small workflows. All of them speak of "from" and "to", so the same ones bring the shop back.
+# Six small workflows. All of them take "from" and "to" parameters, so the same workflows also move the shop back.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata:
@@ -20,7 +20,7 @@ spec:
         url: '{{ .params.trafficManager }}/maintenance'
         headers: { Content-Type: application/json }
         body: '{"enabled": true}'
-      # An HTTP effect has no inverse that could be guessed: a plan says itself how it is undone.
+      # Drover cannot infer how to undo an HTTP request, so the action defines its own rollback.
       rollback:
         timeout: 10s
         http:
@@ -43,14 +43,14 @@ spec:
           url: '{{ .params.trafficManager }}/sites/{{ .params.from }}/weight'
           headers: { Content-Type: application/json }
           body: '{"weight": 100}'
-    # Answers 503 while sessions are open; the retries wait for the last one.
+    # The endpoint returns 503 while sessions are open, so the retries wait until the last one closes.
     - name: wait-drained
       type: HTTP
       timeout: 10s
       retryPolicy: { limit: 20, interval: 500ms, backoffMultiplier: 1 }
       http:
         url: '{{ .params.trafficManager }}/sites/{{ .params.from }}/drained'
-      # Reading changes nothing. On the way back this asks whether the site is known before it gets traffic again.
+      # A read has nothing to undo. On revert, this checks that the site is known before it receives traffic again.
       rollback:
         timeout: 10s
         http:
@@ -80,7 +80,7 @@ spec:
             template:
               metadata:
                 annotations:
-                  # Only the embedded default's fake node reads this: the pod "runs" for half a second.
+                  # Only the local environment's fake node reads this annotation: the pod "runs" for half a second.
                   sim.drover.dev/duration: 500ms
               spec:
                 restartPolicy: Never
@@ -88,7 +88,7 @@ spec:
                   - name: database
                     image: shop.example/database-tools:2.1.0
                     args: [set-read-only, '--site', '{{ .params.from }}']
-      # Deleting the Job, which is the automatic undo, would leave the database read-only.
+      # The automatic rollback only deletes the Job, which would leave the database read-only.
       rollback:
         timeout: 2m
         job:
@@ -110,7 +110,7 @@ spec:
     - name: promote
       type: Job
       timeout: 5m
-      # Half a promotion is worse than a late cancel.
+      # A half-finished promotion is worse than a delayed cancellation.
       interruptible: false
       job:
         namespace: shop
@@ -160,7 +160,7 @@ spec:
     - name: to
       required: true
   actions:
-    # One object is there already, the other is new. The automatic undo restores the one and deletes the other.
+    # One object already exists and the other is new. The automatic rollback restores the first and deletes the second.
     - name: point-at-new-site
       type: KubernetesResource
       timeout: 30s
@@ -181,7 +181,7 @@ spec:
             name: shop-switchover-notice
           data:
             text: Served from {{ .params.to }} by plan {{ .planName }}.
-    # The automatic undo refuses when somebody has changed the value since. For this switch the revert shall win.
+    # The automatic rollback fails if the value has changed since the action ran. Here, the revert must overwrite it.
     - name: switch-active-site
       type: KubernetesResource
       timeout: 30s
@@ -222,7 +222,7 @@ spec:
       default: '6'
       description: Replicas of the shop on the site it moves to.
   actions:
-    # What is different on the new site. It has to be there before the application arrives.
+    # Overrides for the new site. They must exist before the application is deployed there.
     - name: localize
       type: Localization
       timeout: 30s
@@ -241,7 +241,7 @@ spec:
           - name: size
             type: MergePatch
             value: '{"metadata": {"labels": {"site": "{{ .params.to }}"}}, "spec": {"replicas": {{ .params.replicas }}}}'
-    # Both sites for now: the old one goes only after the new one serves. The automatic undo restores the list.
+    # Run on both sites until the new one is serving. The automatic rollback restores the list.
     - name: subscribe
       type: Subscription
       timeout: 2m
@@ -323,7 +323,7 @@ spec:
           - clusterAffinity:
               matchLabels:
                 clusters.clusternet.io/cluster-name: '{{ .params.to }}'
-      # On the way back traffic must not return before the old site runs the shop again: this undo waits for it.
+      # On revert, traffic must not return until the shop runs on the old site again, so this rollback waits for that.
       rollback:
         timeout: 2m
         waitReady: true

@@ -14,7 +14,7 @@ spec:
       value: site-b
     - name: trafficManager
       value: http://127.0.0.1:8088
-  # No dependsOn anywhere, so the stages run in this order.
+  # No stage has dependsOn, so the stages run in the order listed.
   stages:
     - name: drain
       description: No new orders; sessions come to an end.

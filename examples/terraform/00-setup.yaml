@@ -1,4 +1,4 @@
-# Where the example is, as whom it acts, and the keys that requests are signed with.
+# The example's namespace, ServiceAccount and request-signing keys.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -35,7 +35,7 @@ subjects:
     name: infra
     namespace: iac
 ---
-# Keys of an example: choose your own.
+# Example keys. Replace them with your own.
 apiVersion: v1
 kind: Secret
 metadata:

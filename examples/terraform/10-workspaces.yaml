@@ -1,4 +1,4 @@
-# Two workspaces of the built-in provider alone: nothing is downloaded, and nothing is changed outside.
+# Two workspaces that use only the built-in provider, so they download nothing and change no real infrastructure.
 apiVersion: iac.drover.dev/v1alpha1
 kind: Workspace
 metadata:
@@ -23,7 +23,7 @@ spec:
           }
         }
 
-        # Links that take some seconds to come up, to look at an apply while it goes on.
+        # Links that take a few seconds to create, so that you can watch an apply in progress.
         variable "links" {
           type    = number
           default = 0
@@ -76,7 +76,7 @@ spec:
   serviceAccountName: infra
   configuration:
     files:
-      # What remoteData names is a data source here.
+      # Each remoteData entry is available here as a data source.
       main.tf: |
         variable "flag" {
           type        = string

@@ -1,11 +1,11 @@
-# A service that looks at each plan of network, somebody who is told, and the run of app that follows.
+# A run task that checks each plan of "network", a notification target, and a trigger that then runs "app".
 apiVersion: iac.drover.dev/v1alpha1
 kind: RunTask
 metadata:
   name: few-destroyed
   namespace: iac
 spec:
-  description: Refuses plans that destroy more than they may.
+  description: Rejects plans that destroy too many resources.
   endpointUrl: http://127.0.0.1:8480/
   hmacKeySecretRef: { name: few-destroyed, key: hmac }
   serviceAccountName: infra

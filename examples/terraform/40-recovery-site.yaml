@@ -1,4 +1,4 @@
-# A plan that builds a recovery site by Terraform, switches to it, and takes it down again when it is reverted.
+# A plan that builds a recovery site with Terraform and switches to it. A revert destroys the site.
 apiVersion: iac.drover.dev/v1alpha1
 kind: Workspace
 metadata:
@@ -55,7 +55,7 @@ spec:
           - key: site
             value: '{{ .params.site }}'
         undo: Destroy
-    # What applications read: where the database is now. A revert puts the former address back.
+    # Applications read the current database address from here. A revert restores the previous address.
     - name: switch
       type: KubernetesResource
       resource:
@@ -82,7 +82,7 @@ spec:
         - workflowRef:
             name: move-to-recovery-site
 ---
-# The plan acts as an account of its own; the engine as that of the workspace.
+# The plan acts as its own ServiceAccount. The Terraform engine acts as the workspace's ServiceAccount.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

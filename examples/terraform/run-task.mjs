@@ -1,11 +1,12 @@
-// A run task: refuses plans that destroy more than they may. Needs Node 20 alone. Set by HOST, PORT, HMAC_KEY, MAX_DESTROYED.
+// A run task that rejects plans that destroy too many resources. It requires only Node.js 20.
+// Configure it with HOST, PORT, HMAC_KEY and MAX_DESTROYED.
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 
 const { HOST = '0.0.0.0', PORT = '8080', HMAC_KEY = '', MAX_DESTROYED = '0' } = process.env;
 const MAX_BODY_BYTES = 1024 * 1024;
 
-/** Whether the body was signed with our key: the signature is over the very bytes that came. */
+/** Verifies the signature, which covers the raw bytes of the request body. */
 function isSigned(body, signature = '') {
   if (HMAC_KEY === '') return true;
   const right = Buffer.from(createHmac('sha512', HMAC_KEY).update(body).digest('hex'));
@@ -23,7 +24,7 @@ async function readBody(request) {
   return Buffer.concat(chunks);
 }
 
-/** Looks at the plan. A pre_plan request has none. */
+/** Evaluates the plan. A pre_plan request has no plan. */
 async function judge({ plan_json_api_url: url, access_token: token }) {
   if (url === undefined) return { status: 'passed', message: 'there is no plan yet' };
   const plan = await fetch(url, { headers: { authorization: `Bearer ${token}` } });
@@ -34,7 +35,7 @@ async function judge({ plan_json_api_url: url, access_token: token }) {
   return { status: destroyed.length <= Number(MAX_DESTROYED) ? 'passed' : 'failed', message };
 }
 
-/** Says the result, five times: one that does not arrive holds the run until its time is over. */
+/** Reports the result, with up to five attempts. A lost result blocks the run until the task times out. */
 async function answer({ task_result_callback_url: url, access_token: token }, attributes) {
   const body = JSON.stringify({ data: { type: 'task-results', attributes } });
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/vnd.api+json' };
@@ -50,7 +51,7 @@ async function handle(request, response) {
   if (!isSigned(body, request.headers['x-tfc-task-signature'])) return response.writeHead(401).end();
   const task = JSON.parse(body);
   response.writeHead(200).end();
-  // The token of a ping: the RunTask has been made or changed.
+  // This token marks a ping, which is sent when the RunTask is created or changed.
   if (task.access_token === 'test-token') return;
   await answer(task, await judge(task).catch(({ message }) => ({ status: 'failed', message })));
 }

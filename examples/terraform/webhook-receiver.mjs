@@ -1,5 +1,5 @@
 /**
- * A receiver of notifications: checks the signature of each delivery and prints a line about it.
+ * A notification receiver that verifies the signature of each delivery and logs one line for it.
  *
  *   SECRET=key-of-the-example PORT=8490 node examples/terraform/webhook-receiver.mjs
  */
@@ -20,7 +20,7 @@ async function read(request) {
   return Buffer.concat(chunks);
 }
 
-/** The signature is of the bytes as they came. */
+/** The signature covers the raw bytes of the request body. */
 function isSigned(body, header = '') {
   const right = Buffer.from(`sha256=${createHmac('sha256', SECRET).update(body).digest('hex')}`);
   const said = Buffer.from(header);

@@ -1,8 +1,8 @@
-# Unit tests of the alert rules, for `promtool test rules`: each alert once as it fires, and once as it must not.
+# Unit tests of the alert rules, for `promtool test rules`. Each alert has a case that fires and a case that must not.
 rule_files: [../../deploy/observability/alerts.yaml]
 evaluation_interval: 1m
 tests:
-  - name: all is well, and people are asked
+  - name: healthy, with executions waiting for users
     interval: 1m
     input_series:
       - series: 'drover_ready{program="bridge", job="drover", instance="b1"}'
@@ -29,12 +29,12 @@ tests:
         values: '1 1 0x118'
       - series: 'drover_bridge_admission_failures_total{reason="invalid", instance="b1"}'
         values: '0+10x120'
-      # Thirty days of ninety are left: due to be renewed, and not late.
+      # Thirty of ninety days remain: renewal is due, but not overdue.
       - series: 'drover_bridge_webhook_certificate_expiry_timestamp_seconds{instance="b1"}'
         values: '2592000x120'
       - series: 'drover_bridge_webhook_certificate_start_timestamp_seconds{instance="b1"}'
         values: '-5184000x120'
-      # This one serves no admission.
+      # This bridge does not serve the admission webhook.
       - series: 'drover_bridge_webhook_certificate_expiry_timestamp_seconds{instance="b2"}'
         values: '0x120'
       - series: 'drover_bridge_webhook_certificate_start_timestamp_seconds{instance="b2"}'
@@ -89,19 +89,19 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No bridge of Drover is ready
-              description: Nothing is started, cancelled or shown in status. Runs that go on are not disturbed.
+              summary: No Drover bridge is ready
+              description: Executions cannot start or be canceled, and status is not updated. Active runs are not affected.
               runbook_url: docs/operate/runbooks.md#drovernobridge
       - alertname: DroverNoWorker
         eval_time: 3m
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No worker of Drover is ready
-              description: All runs stand still, and go on where they were when a worker is back.
+              summary: No Drover worker is ready
+              description: All runs are stalled. They resume where they stopped when a worker is available.
               runbook_url: docs/operate/runbooks.md#drovernoworker
 
-  - name: the parts are away
+  - name: components are unavailable
     interval: 1m
     input_series:
       - series: 'drover_ready{program="bridge", job="drover", instance="b1"}'
@@ -124,59 +124,59 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No bridge of Drover is ready
-              description: Nothing is started, cancelled or shown in status. Runs that go on are not disturbed.
+              summary: No Drover bridge is ready
+              description: Executions cannot start or be canceled, and status is not updated. Active runs are not affected.
               runbook_url: docs/operate/runbooks.md#drovernobridge
       - alertname: DroverNotReady
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: warning, program: bridge, job: drover, instance: b1 }
             exp_annotations:
-              summary: A bridge of Drover is not ready
-              description: b1 runs and says on /readyz what it lacks. The others do its work.
+              summary: A Drover bridge is not ready
+              description: b1 is running but not ready, and /readyz reports why. Other replicas take over its work.
               runbook_url: docs/operate/runbooks.md#drovernotready
       - alertname: DroverTemporalUnreachable
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No bridge of Drover reaches Temporal
-              description: Nothing starts, and cancels do not arrive. Runs go on once Temporal answers again.
+              summary: No Drover bridge can reach Temporal
+              description: Executions cannot start, and cancellations are not delivered. Runs resume when Temporal is reachable again.
               runbook_url: docs/operate/runbooks.md#drovertemporalunreachable
       - alertname: DroverPollsFail
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Workers of Drover cannot fetch their tasks
-              description: 90% of their polls of Temporal fail.
+              summary: Drover workers cannot poll for tasks
+              description: 90% of their poll requests to Temporal are failing.
               runbook_url: docs/operate/runbooks.md#droverpollsfail
       - alertname: DroverSealKeysMissing
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: critical, program: worker, instance: w1 }
             exp_annotations:
-              summary: A worker of Drover has no keys of seals
-              description: w1 cannot tell genuine tasks from forged ones, and does nothing.
+              summary: A Drover worker has no seal keys
+              description: w1 cannot verify that tasks are authentic, so it does no work.
               runbook_url: docs/operate/runbooks.md#droversealkeysmissing
       - alertname: DroverSealKeysUnread
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: warning, program: bridge, instance: b1 }
             exp_annotations:
-              summary: A bridge of Drover cannot read the keys of seals again
-              description: b1 goes on with those of 20m 0s ago; a new key will be unknown to it.
+              summary: A Drover bridge cannot reload the seal keys
+              description: b1 is using keys that it read 20m 0s ago and will not recognize a new key.
               runbook_url: docs/operate/runbooks.md#droversealkeysunread
       - alertname: DroverCacheStale
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: warning, kind: DRPlan, instance: b1 }
             exp_annotations:
-              summary: A bridge of Drover hears nothing of DRPlan
-              description: b1 has got no event for 20m 0s, though a quiet API server sends one a minute. What it decides may be out of date.
+              summary: A Drover bridge is receiving no watch events for DRPlan
+              description: b1 has received no event for 20m 0s, although even an idle API server sends one per minute. Its cache may be stale.
               runbook_url: docs/operate/runbooks.md#drovercachestale
 
-  - name: runs stand still
+  - name: runs are stalled
     interval: 1m
     input_series:
       - series: 'drover_bridge_runs_stalled{reason="NoWorker", instance="b1"}'
@@ -195,35 +195,35 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No worker takes the tasks of 2 runs of Drover
-              description: Workers may be ready and still be of another build than a pinned run, or in another Temporal namespace.
+              summary: No worker is picking up the tasks of 2 Drover runs
+              description: Workers may be ready but run a different build than a pinned run needs, or use a different Temporal namespace.
               runbook_url: docs/operate/runbooks.md#droverrunswithoutworker
       - alertname: DroverRunsStalled
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: critical, reason: SealKeyUnknown }
             exp_annotations:
-              summary: '1 executions of Drover cannot go on: SealKeyUnknown'
-              description: They do not wait for a person. Condition Progressing of each says what is wrong.
+              summary: '1 Drover executions are stalled: SealKeyUnknown'
+              description: They are not waiting for a user. The Progressing condition of each execution reports the cause.
               runbook_url: docs/operate/runbooks.md#droverrunsstalled
       - alertname: DroverWorkflowCodeFails
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: critical, workflow_type: drStage, failure_reason: NonDeterminismError }
             exp_annotations:
-              summary: Code of drStage fails in the workers of Drover
-              description: 'NonDeterminismError: the code does not fit runs that have begun, or has a fault. These runs stand still.'
+              summary: Workflow drStage is failing in Drover workers
+              description: 'NonDeterminismError: the workflow code is incompatible with active runs or has a bug. These runs are stalled.'
               runbook_url: docs/operate/runbooks.md#droverworkflowcodefails
       - alertname: DroverPlanHeldByNobody
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: 1 plans are held by executions that are over
-              description: No execution of these plans can start. The bridge usually frees them within seconds.
+              summary: 1 plans are locked by finished executions
+              description: No execution of these plans can start. The bridge normally releases them within seconds.
               runbook_url: docs/operate/runbooks.md#droverplanheldbynobody
 
-  - name: more than can be done
+  - name: overload
     interval: 1m
     input_series:
       - series: 'drover_bridge_mirror_lag_seconds_bucket{le="30", instance="b1"}'
@@ -260,75 +260,75 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Status shows what runs of Drover do with 1m 39s delay
-              description: What is shown is true and old. Runs wait with their end until it is written.
+              summary: The status of Drover runs lags by 1m 39s
+              description: Status is correct but out of date. A run does not finish until its status is written.
               runbook_url: docs/operate/runbooks.md#droverstatuslate
       - alertname: DroverStartsWait
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: 40 executions of Drover wait for their turn
-              description: More is begun than workers take up. Each starts by itself, or ends with StartDeadlineExceeded.
+              summary: 40 Drover executions are waiting to start
+              description: Executions are created faster than workers pick them up. Each starts automatically or fails with StartDeadlineExceeded.
               runbook_url: docs/operate/runbooks.md#droverstartswait
       - alertname: DroverQueueFull
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning, kind: DRPlan }
             exp_annotations:
-              summary: A bridge of Drover does not keep up with DRPlan
-              description: 500 objects at least have waited for ten minutes to be looked at.
+              summary: A Drover bridge is falling behind on DRPlan
+              description: The work queue has held at least 500 objects for ten minutes.
               runbook_url: docs/operate/runbooks.md#droverqueuefull
       - alertname: DroverWorkersFull
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning, task_queue: q }
             exp_annotations:
-              summary: All slots of the workers of Drover are taken
-              description: Actions of queue q wait until others have ended.
+              summary: All activity slots of the Drover workers are in use
+              description: Actions on task queue q wait until other actions finish.
               runbook_url: docs/operate/runbooks.md#droverworkersfull
       - alertname: DroverLockHeldLong
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning, instance: b1 }
             exp_annotations:
-              summary: A bridge of Drover is stuck with an object
-              description: b1 is busy with one object for 10m 0s, and what concerns it waits.
+              summary: A Drover bridge is stuck on an object
+              description: b1 has held the lock on one object for 10m 0s, which blocks other work on that object.
               runbook_url: docs/operate/runbooks.md#droverlockheldlong
       - alertname: DroverApiThrottled
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning, program: worker }
             exp_annotations:
-              summary: The API server slows the worker of Drover down
-              description: It answers 1 requests a second with 429; they are made again later.
+              summary: The API server is throttling the Drover worker
+              description: It rejects 1 requests per second with HTTP 429. They are retried later.
               runbook_url: docs/operate/runbooks.md#droverapithrottled
       - alertname: DroverApiFails
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning, program: worker }
             exp_annotations:
-              summary: The API server fails the worker of Drover
-              description: 50% of its requests get an error or no answer.
+              summary: API server requests from the Drover worker are failing
+              description: 50% of its requests get an error or no response.
               runbook_url: docs/operate/runbooks.md#droverapifails
       - alertname: DroverRetentionBehind
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Drover does not keep up with removing ended executions
-              description: More end than are removed, or removing fails. They take memory of the bridge and of the API server.
+              summary: Drover is falling behind on deleting finished executions
+              description: Executions finish faster than they are deleted, or deletion is failing. They use memory in the bridge and the API server.
               runbook_url: docs/operate/runbooks.md#droverretentionbehind
       - alertname: DroverMemoryNearLimit
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning, program: worker, job: drover, instance: w1 }
             exp_annotations:
-              summary: A worker of Drover is about to run out of memory
-              description: w1 uses 95% of its limit. It is killed beyond it and started again; nothing is lost.
+              summary: A Drover worker is close to its memory limit
+              description: w1 uses 95% of its limit. Above the limit it is OOM-killed and restarted, without data loss.
               runbook_url: docs/operate/runbooks.md#drovermemorynearlimit
 
-  - name: no pass of the retention is complete
+  - name: no retention pass has completed
     interval: 1m
     input_series:
       - series: 'drover_bridge_retention_last_pass_timestamp_seconds{instance="b1"}'
@@ -340,11 +340,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Drover does not keep up with removing ended executions
-              description: More end than are removed, or removing fails. They take memory of the bridge and of the API server.
+              summary: Drover is falling behind on deleting finished executions
+              description: Executions finish faster than they are deleted, or deletion is failing. They use memory in the bridge and the API server.
               runbook_url: docs/operate/runbooks.md#droverretentionbehind
 
-  - name: admission is in trouble
+  - name: admission is degraded
     interval: 1m
     input_series:
       - series: 'drover_bridge_admission_failures_total{reason="late", instance="b1"}'
@@ -365,22 +365,22 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, reason: late }
             exp_annotations:
-              summary: 'Admission of Drover gives no response: late'
-              description: The API server refuses what was asked, a new execution too.
+              summary: 'The Drover admission webhook is failing to respond: late'
+              description: The API server rejects the affected requests, including new executions.
               runbook_url: docs/operate/runbooks.md#droveradmissionfails
       - alertname: DroverAdmissionSlow
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Admission reviews of Drover take 2.98s
-              description: The API server gives up after five seconds, and refuses.
+              summary: Drover admission reviews take 2.98s
+              description: The API server times out after five seconds and rejects the request.
               runbook_url: docs/operate/runbooks.md#droveradmissionslow
       - alertname: DroverCertificateExpires
         eval_time: 20m
         exp_alerts:
           - exp_labels: { severity: critical, instance: b1 }
             exp_annotations:
-              summary: The certificate of Drover's admission runs out and is not renewed
-              description: b1 serves a certificate with 10% of its life left. When it is over, the API server refuses every change of plans and executions.
+              summary: The Drover webhook certificate is expiring and has not been renewed
+              description: b1 serves a certificate with 10% of its lifetime left. After it expires, the API server rejects all changes to plans and executions.
               runbook_url: docs/operate/runbooks.md#drovercertificateexpires

@@ -1,4 +1,4 @@
-{{/* Values that do not go together, one a line. */}}
+{{/* Reports conflicting values, one per line. */}}
 {{- define "drover.problems.values" -}}
 {{- $temporal := .Values.temporal }}
 {{- $tls := $temporal.tls }}
@@ -16,23 +16,23 @@ temporal.tls.enabled is true, but the development server of temporal.dev.enabled
 {{- if not $tls.enabled }}
 {{- range list "serverName" "caSecret" "clientSecret" }}
 {{- if index $tls . }}
-temporal.tls.{{ . }} is set, but TLS is off and it would have no effect: set temporal.tls.enabled to true, or leave it empty
+temporal.tls.{{ . }} is set, but has no effect while TLS is disabled: set temporal.tls.enabled to true, or leave it empty
 {{- end }}
 {{- end }}
 {{- if $temporal.apiKey.secret }}
-temporal.apiKey.secret is set, but TLS is off and the key would travel in the clear: set temporal.tls.enabled to true
+temporal.apiKey.secret is set, but TLS is disabled and the key would be sent unencrypted: set temporal.tls.enabled to true
 {{- end }}
 {{- end }}
 {{- if and .Values.image.digest .Values.image.tag }}
-image.tag is "{{ .Values.image.tag }}", but image.digest decides which image is used: leave one of them empty
+image.tag is "{{ .Values.image.tag }}", but image.digest takes precedence: leave one of them empty
 {{- end }}
 {{- if regexMatch "(@|:[^/]*$)" .Values.image.repository }}
-image.repository is "{{ .Values.image.repository }}": write it without tag and digest, which are image.tag and image.digest
+image.repository is "{{ .Values.image.repository }}": remove the tag or digest, and set image.tag or image.digest instead
 {{- end }}
 {{- $certificates := .Values.webhook.certificates }}
 {{- if .Values.webhook.enabled }}
 {{- if and (eq $certificates.from "secret") (not $certificates.secret) }}
-webhook.certificates.from is "secret", but webhook.certificates.secret is empty: name the Secret with tls.crt, tls.key and ca.crt
+webhook.certificates.from is "secret", but webhook.certificates.secret is empty: set it to a Secret that contains tls.crt, tls.key and ca.crt
 {{- end }}
 {{- if and (ne $certificates.from "secret") $certificates.secret }}
 webhook.certificates.secret is "{{ $certificates.secret }}", but certificates come from "{{ $certificates.from }}": set webhook.certificates.from to "secret", or leave the Secret empty
@@ -42,13 +42,13 @@ webhook.certificates.issuer is set, but certificates come from "{{ $certificates
 {{- end }}
 {{- end }}
 {{- if and .Values.bridge.codec.enabled (not .Values.encryption.secret) }}
-bridge.codec.enabled is true, but nothing is encrypted: name the ring of keys in encryption.secret, or switch the codec endpoint off
+bridge.codec.enabled is true, but encryption is disabled: set encryption.secret to the keyring Secret, or disable the codec endpoint
 {{- end }}
 {{- with .Values.server }}
 {{- if and .enabled (eq (empty .store.databaseSecret) (empty .store.claim)) }}
-server.enabled is true, so the store needs one place: set either server.store.databaseSecret or server.store.claim
+server.enabled is true, so exactly one store is required: set either server.store.databaseSecret or server.store.claim
 {{- else if and .enabled .store.claim (gt (int .replicas) 1) }}
-server.replicas is {{ .replicas }}, but a store in files belongs to one process: set it to 1, or use server.store.databaseSecret
+server.replicas is {{ .replicas }}, but a file-based store supports only one replica: set it to 1, or use server.store.databaseSecret
 {{- end }}
 {{- end }}
 {{- $asController := dict }}
@@ -56,35 +56,35 @@ server.replicas is {{ .replicas }}, but a store in files belongs to one process:
 {{- $_ := set $asController . (index (index $.Values .).settings "controller-identity" | default false) }}
 {{- end }}
 {{- if ne $asController.bridge $asController.worker }}
-bridge.settings.controller-identity is {{ $asController.bridge }}, but worker.settings.controller-identity is {{ $asController.worker }}: plans would be let in that the worker does not carry out, or the other way round; set both alike
+bridge.settings.controller-identity is {{ $asController.bridge }}, but worker.settings.controller-identity is {{ $asController.worker }}: the bridge and the worker would disagree on which plans may run; set both to the same value
 {{- end }}
 {{- range $name := include "drover.programs" . | fromYamlArray }}
 {{- include "drover.problems.program" (dict "root" $ "name" $name) }}
 {{- end }}
 {{- if and .Values.monitoring.podMonitor.enabled .Values.monitoring.serviceMonitor.enabled }}
-monitoring.podMonitor and monitoring.serviceMonitor are both enabled: every program would be scraped twice; switch one off
+monitoring.podMonitor and monitoring.serviceMonitor are both enabled: every component would be scraped twice; disable one of them
 {{- end }}
 {{- if and .Values.tracing.headersSecret (not .Values.tracing.endpoint) }}
-tracing.headersSecret is set, but there are no traces and it would have no effect: set tracing.endpoint, or leave it empty
+tracing.headersSecret is set, but has no effect while tracing is disabled: set tracing.endpoint, or leave it empty
 {{- end }}
 {{- if and .Values.monitoring.exemplars (not .Values.tracing.endpoint) }}
-monitoring.exemplars is true, but there are no traces to name: set tracing.endpoint, or switch exemplars off
+monitoring.exemplars is true, but tracing is disabled: set tracing.endpoint, or disable exemplars
 {{- end }}
 {{- if and .Values.networkPolicy.enabled (not .Values.networkPolicy.clusterRanges) }}
-networkPolicy.enabled is true, but networkPolicy.clusterRanges is empty: name the ranges of the cluster's pods and Services, or actions could reach Temporal and Drover by their addresses
+networkPolicy.enabled is true, but networkPolicy.clusterRanges is empty: list the cluster's pod and Service CIDRs, or actions could reach Temporal and Drover by IP address
 {{- end }}
 {{- $seen := dict }}
 {{- range .Values.planNamespaces }}
 {{- if hasKey $seen .name }}
-planNamespaces names "{{ .name }}" twice: write all of it in one entry
+planNamespaces lists "{{ .name }}" twice: merge the entries
 {{- end }}
 {{- $_ := set $seen .name true }}
 {{- if eq .name $.Release.Namespace }}
-planNamespaces names "{{ .name }}", the namespace of Drover itself: its keys are there; keep plans in another one
+planNamespaces lists "{{ .name }}", which is Drover's own namespace and holds its keys: use another namespace for plans
 {{- end }}
 {{- range .operators }}
 {{- if and (eq .kind "ServiceAccount") (not .namespace) }}
-planNamespaces: the operator ServiceAccount "{{ .name }}" has no namespace: write where it is
+planNamespaces: the operator ServiceAccount "{{ .name }}" has no namespace: set its namespace field
 {{- end }}
 {{- end }}
 {{- end }}
@@ -93,7 +93,7 @@ planNamespaces is set, but rbac.create is false and nothing would be granted: se
 {{- end }}
 {{- end }}
 
-{{/* The same of one program. */}}
+{{/* Reports conflicting values of one component. */}}
 {{- define "drover.problems.program" -}}
 {{- $name := .name }}
 {{- $values := index .root.Values $name }}
@@ -102,38 +102,38 @@ planNamespaces is set, but rbac.create is false and nothing would be granted: se
 {{- if hasKey $budget "minAvailable" }}
 {{- if not (kindIs "string" $budget.minAvailable) }}
 {{- if ge (int $budget.minAvailable) (int $values.replicas) }}
-{{ $name }}.podDisruptionBudget.minAvailable is {{ $budget.minAvailable }} of {{ $values.replicas }} replicas: no node with one of them could be drained; ask for fewer, or run more
+{{ $name }}.podDisruptionBudget.minAvailable is {{ $budget.minAvailable }} of {{ $values.replicas }} replicas: this would block node drains; lower it, or add replicas
 {{- end }}
 {{- else if eq $budget.minAvailable "100%" }}
-{{ $name }}.podDisruptionBudget.minAvailable is 100%: no node with a replica could be drained; ask for less
+{{ $name }}.podDisruptionBudget.minAvailable is 100%: this would block node drains; lower it
 {{- end }}
 {{- else if not (hasKey $budget "maxUnavailable") }}
 {{ $name }}.podDisruptionBudget is enabled, but has neither minAvailable nor maxUnavailable: set one of them
 {{- else if has (toString $budget.maxUnavailable) (list "0" "0%") }}
-{{ $name }}.podDisruptionBudget.maxUnavailable is {{ $budget.maxUnavailable }}: no node with a replica could be drained; allow at least 1
+{{ $name }}.podDisruptionBudget.maxUnavailable is {{ $budget.maxUnavailable }}: this would block node drains; allow at least 1
 {{- end }}
 {{- end }}
 {{- $own := include (printf "drover.%s.env" $name) .root | trim }}
 {{- $known := list }}
 {{- range include "drover.env" (dict "root" .root "name" $name "env" $own) | fromYamlArray }}
 {{- if has .name $known }}
-{{ $name }}.settings sets {{ .name }}, which the chart sets from another value: take it out of {{ $name }}.settings
+{{ $name }}.settings sets {{ .name }}, which the chart sets from another value: remove it from {{ $name }}.settings
 {{- end }}
 {{- $known = append $known .name }}
 {{- end }}
 {{- range $values.extraEnv }}
 {{- if has .name $known }}
-{{ $name }}.extraEnv sets {{ .name }} once more: use the value that it comes from, such as {{ $name }}.settings
+{{ $name }}.extraEnv sets {{ .name }} a second time: use the chart value that controls it, such as {{ $name }}.settings
 {{- end }}
 {{- $known = append $known .name }}
 {{- end }}
 {{- end }}
 
-{{/* What the cluster lacks or has already, one a line. Nothing where none answers. */}}
+{{/* Reports missing prerequisites and conflicts in the cluster, one per line. Empty without a cluster connection. */}}
 {{- define "drover.problems.cluster" -}}
 {{- if include "drover.isConnected" . }}
 {{- $namespace := .Release.Namespace }}
-{{- /* Two installations would take each other's tasks from Temporal, and the second would refuse to work. */}}
+{{- /* Two installations would take each other's Temporal tasks, and the second would refuse to run. */}}
 {{- $binding := lookup "rbac.authorization.k8s.io/v1" "ClusterRoleBinding" "" "drover-bridge" }}
 {{- $elsewhere := "" }}
 {{- $by := "" }}
@@ -150,7 +150,7 @@ planNamespaces is set, but rbac.create is false and nothing would be granted: se
 {{- if and $at (ne $at $namespace) }}{{ $elsewhere = $at }}{{ end }}
 {{- end }}
 {{- if $elsewhere }}
-This cluster has a Drover already, in namespace "{{ $elsewhere }}"{{ with $by }} (Helm release "{{ . }}"){{ end }}: a cluster has one, which serves all namespaces; upgrade that one, or uninstall it first
+Drover is already installed in namespace "{{ $elsewhere }}"{{ with $by }} (Helm release "{{ . }}"){{ end }}: one installation serves all namespaces of a cluster; upgrade it, or uninstall it first
 {{- else }}
 {{- if .Values.crds.install }}
 {{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
@@ -158,14 +158,14 @@ This cluster has a Drover already, in namespace "{{ $elsewhere }}"{{ with $by }}
 {{- $live := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $name }}
 {{- $version := index (dig "metadata" "labels" (dict) ($live | default dict)) "app.kubernetes.io/version" | default "" }}
 {{- if and $version (eq ((semver $.Chart.AppVersion).Compare (semver $version)) -1) }}
-The definition {{ $name }} in the cluster is of Drover {{ $version }}, newer than this chart's {{ $.Chart.AppVersion }}: going back would drop fields of stored objects; set crds.install to false, as newer definitions serve older programs too
+CRD {{ $name }} in the cluster is from Drover {{ $version }}, newer than this chart's {{ $.Chart.AppVersion }}: a downgrade would drop fields of stored objects; set crds.install to false, because newer CRDs also work with older releases
 {{- end }}
 {{- end }}
 {{- else }}
 {{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
 {{- $name := ($.Files.Get $path | fromYaml).metadata.name }}
 {{- if not (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" $name) }}
-crds.install is false, but the cluster has no definition {{ $name }}: apply deploy/crds first, or set crds.install to true
+crds.install is false, but the cluster has no CRD {{ $name }}: apply deploy/crds first, or set crds.install to true
 {{- end }}
 {{- end }}
 {{- end }}
@@ -173,34 +173,34 @@ crds.install is false, but the cluster has no definition {{ $name }}: apply depl
 {{- include "drover.problems.secrets" . }}
 {{- range .Values.planNamespaces }}
 {{- if not (lookup "v1" "Namespace" "" .name) }}
-planNamespaces names "{{ .name }}", which does not exist: create the namespace first, or leave it out
+planNamespaces lists "{{ .name }}", which does not exist: create the namespace first, or remove the entry
 {{- end }}
 {{- end }}
 {{- if and .Values.webhook.enabled (eq .Values.webhook.certificates.from "cert-manager") (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) }}
-webhook.certificates.from is "cert-manager", which this cluster does not have: install it first, or set it to "bridge"
+webhook.certificates.from is "cert-manager", but cert-manager is not installed: install it first, or set it to "bridge"
 {{- end }}
 {{- with .Values.server }}
 {{- if and .enabled .issuer (not ($.Capabilities.APIVersions.Has "cert-manager.io/v1")) }}
-server.issuer is set, but this cluster has no cert-manager: install it first, or create Secret "{{ .tlsSecret }}" yourself
+server.issuer is set, but cert-manager is not installed: install it first, or create Secret "{{ .tlsSecret }}" yourself
 {{- end }}
 {{- if and .enabled .store.claim (not (lookup "v1" "PersistentVolumeClaim" $namespace .store.claim)) }}
-server.store.claim is "{{ .store.claim }}", but namespace "{{ $namespace }}" has no such claim: create it first
+server.store.claim is "{{ .store.claim }}", but namespace "{{ $namespace }}" has no such PersistentVolumeClaim: create it first
 {{- end }}
 {{- end }}
 {{- range list "podMonitor" "serviceMonitor" "prometheusRule" }}
 {{- if and (index $.Values.monitoring .).enabled (not ($.Capabilities.APIVersions.Has (printf "monitoring.coreos.com/v1/%s%s" (substr 0 1 . | upper) (substr 1 -1 .)))) }}
-monitoring.{{ . }}.enabled is true, but this cluster has no such kind: install the Prometheus operator first, or switch it off
+monitoring.{{ . }}.enabled is true, but its CRD is not installed: install the Prometheus Operator first, or disable it
 {{- end }}
 {{- end }}
 {{- with .Values.priorityClassName }}
 {{- if not (lookup "scheduling.k8s.io/v1" "PriorityClass" "" .) }}
-priorityClassName is "{{ . }}", which this cluster does not have: create it first, or leave it empty
+priorityClassName is "{{ . }}", but that PriorityClass does not exist: create it first, or leave it empty
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{/* Secrets that pods would wait for without end, each with the keys that are read from it. */}}
+{{/* Reports missing Secrets and Secret keys, which pods would otherwise wait for indefinitely. */}}
 {{- define "drover.problems.secrets" -}}
 {{- $temporal := .Values.temporal }}
 {{- $wanted := list

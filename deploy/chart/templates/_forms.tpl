@@ -1,6 +1,6 @@
 {{/*
-What texts among the values have to look like. The schema knows types only: of a pattern it could say no more than that
-it does not match.
+The formats of string values. They are checked here and not in the schema, because a schema error could report only that
+a pattern does not match.
 */}}
 {{- define "drover.forms" -}}
 address:
@@ -17,7 +17,7 @@ duration:
   write: a duration, such as 500ms, 30s or 2m
 host:
   pattern: '^[^\s,/]+(/[0-9]{1,3})?$'
-  write: 'one host, *.domain, address or CIDR, without a scheme, a path, spaces and commas'
+  write: 'one host, *.domain, IP address or CIDR, without a scheme, path, spaces or commas'
 hours:
   pattern: '^[1-9][0-9]*h$'
   write: whole hours, such as 2160h
@@ -26,13 +26,13 @@ image:
   write: an image with its tag or digest, such as temporalio/temporal:1.9.1
 moment:
   pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]+)?)?(Z|[+-][0-9]{2}:[0-9]{2})$'
-  write: a moment, such as 2027-01-31T12:00:00Z
+  write: an RFC 3339 timestamp, such as 2027-01-31T12:00:00Z
 name:
   pattern: '^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$'
-  write: 'a name of Kubernetes: small letters, digits, dashes and dots'
+  write: 'a Kubernetes name: lowercase letters, digits, dashes and dots'
 namespace:
   pattern: '^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$'
-  write: 'a namespace of Kubernetes: at most 63 small letters, digits and dashes'
+  write: 'a Kubernetes namespace: at most 63 lowercase letters, digits and dashes'
 origin:
   pattern: '^https?://[^\s,/]+$'
   write: an origin without a path, such as https://temporal.example.com
@@ -41,7 +41,7 @@ place:
   write: 'HOST:PORT, where HOST may be a name, *.domain, an address or a CIDR, or a URL'
 range:
   pattern: '^[0-9a-fA-F:.]+/[0-9]{1,3}$'
-  write: a range of addresses, such as 10.244.0.0/16
+  write: a CIDR, such as 10.244.0.0/16
 repository:
   pattern: '^[^\s@]+$'
   write: a repository, such as registry.example.com/drover
@@ -50,7 +50,7 @@ secureOrigin:
   write: https:// and a host without a path, such as https://drover.example.com
 share:
   pattern: '^([0-9]|[1-9][0-9]|100)%$'
-  write: a number, or a share such as 50%
+  write: a number, or a percentage such as 50%
 size:
   pattern: '^[0-9]+(\.[0-9]+)?([KMGTP]i|[kMGTP])$'
   write: a size with a unit, such as 2Gi
@@ -62,27 +62,27 @@ tag:
   write: 'a tag: at most 128 letters, digits, dots, dashes and underscores'
 temporalNamespace:
   pattern: '^[A-Za-z0-9][A-Za-z0-9_.-]{1,254}$'
-  write: 'a namespace of Temporal: at least two letters, digits, dots, dashes and underscores'
+  write: 'a Temporal namespace: at least two letters, digits, dots, dashes and underscores'
 url:
   pattern: '^https?://[^\s,]+$'
   write: a URL, such as http://collector.observability:4318
 variable:
   pattern: '^[A-Za-z_][A-Za-z0-9_]*$'
-  write: 'the name of a variable: letters, digits and underscores, no digit first'
+  write: 'an environment variable name: letters, digits and underscores, not starting with a digit'
 {{- end }}
 
-{{/* The texts that do not look like that, one a line. */}}
+{{/* Reports string values that do not match their format, one per line. */}}
 {{- define "drover.problems.forms" -}}
 {{- $forms := include "drover.forms" . | fromYaml }}
 {{- range include "drover.texts" . | fromJsonArray }}
 {{- $form := index $forms .form }}
 {{- if and (not (and .optional (eq .text ""))) (not (regexMatch $form.pattern .text)) }}
-{{ .at }} is "{{ .text }}": write {{ $form.write }}{{ if .optional }}, or leave it empty{{ end }}
+{{ .at }} is "{{ .text }}": use {{ $form.write }}{{ if .optional }}, or leave it empty{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{/* All texts that have a form: [{ at, text, form, optional }] in JSON. */}}
+{{/* All string values that have a format, as JSON: [{ at, text, form, optional }]. */}}
 {{- define "drover.texts" -}}
 {{- $v := .Values }}
 {{- $texts := list
@@ -168,7 +168,7 @@ variable:
 {{- toJson $texts }}
 {{- end }}
 
-{{/* Settings of programs that are texts of a form. */}}
+{{/* The formats of component settings that are strings. */}}
 {{- define "drover.settings.forms" -}}
 build-id: buildId
 default-service-account: name

@@ -1,4 +1,4 @@
-{{/* Labels of an object. Give the root, or a dict with "root" and "component". */}}
+{{/* Common labels. Takes the root context, or a dict with "root" and "component". */}}
 {{- define "drover.labels" -}}
 {{- $root := .root | default . -}}
 helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}
@@ -16,8 +16,8 @@ app.kubernetes.io/component: {{ . }}
 {{- end }}
 
 {{/*
-Labels by which the pods of a program are selected: those of deploy/programs, so that an installation by hand can be taken
-over. They cannot be changed later, and need no release name, as a cluster has one installation.
+Selector labels for a component's pods. They match deploy/programs, so that Helm can adopt an installation from plain
+manifests. Selectors are immutable. They omit the release name because a cluster has only one installation.
 */}}
 {{- define "drover.selector" -}}
 app.kubernetes.io/name: drover
@@ -33,7 +33,7 @@ app.kubernetes.io/component: {{ .component }}
 {{- end -}}
 {{- end }}
 
-{{/* "true" where a cluster answers: not in `helm template`, `helm lint` and GitOps tools, where nothing can be looked up. */}}
+{{/* "true" if Helm is connected to a cluster. Empty in `helm template`, `helm lint` and GitOps tools, where lookup returns nothing. */}}
 {{- define "drover.isConnected" -}}
 {{- if lookup "v1" "Namespace" "" "kube-system" }}true{{ end -}}
 {{- end }}
@@ -49,7 +49,7 @@ app.kubernetes.io/component: {{ .component }}
 {{- regexFind ":[0-9]+$" $place | trimPrefix ":" | default (hasPrefix "https:" . | ternary "443" "80") -}}
 {{- end }}
 
-{{/* A setting as the text of a variable; numbers of YAML are floats. */}}
+{{/* Formats a setting as an environment variable value. Helm parses YAML numbers as floats. */}}
 {{- define "drover.text" -}}
 {{- if kindIs "float64" . }}{{ printf "%.0f" . }}{{ else }}{{ toString . }}{{ end -}}
 {{- end }}
@@ -59,7 +59,7 @@ app.kubernetes.io/component: {{ .component }}
 {{- if eq $certificates.from "secret" }}{{ $certificates.secret }}{{ else }}drover-webhook-cert{{ end -}}
 {{- end }}
 
-{{/* The programs that are installed, as a list in YAML. */}}
+{{/* The installed components, as a YAML list. */}}
 {{- define "drover.programs" -}}
 [bridge, worker{{ if .Values.server.enabled }}, server{{ end }}]
 {{- end }}

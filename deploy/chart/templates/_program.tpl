@@ -1,16 +1,16 @@
 {{/*
-Everything that every program has: account, Deployment, budget for disruptions. A program is one file that includes this with
+The ServiceAccount, Deployment and PodDisruptionBudget of a component. Each component's template includes this with:
 
-  root      the root of the chart
-  name      its name: drover-<name>, component <name>, values under <name>
-  main      its file in the image
-  env       variables of its own, YAML
-  ports     ports of its own, YAML
-  volumes, mounts   likewise
-  graceSeconds      time that it is given to end
-  isAlone           true: the old pod ends before a new one starts
+  root      the root context
+  name      the component name: drover-<name>, component <name>, values under <name>
+  main      its entry point in the image
+  env       additional environment variables, as YAML
+  ports     additional ports, as YAML
+  volumes, mounts   additional volumes and volume mounts, as YAML
+  graceSeconds      the termination grace period
+  isAlone           if true, the old pod terminates before a new one starts
 
-The server is given nothing of Temporal: other networks reach it, and it has no use for those credentials.
+The server gets no Temporal settings or credentials: it is reachable from other networks and does not need them.
 */}}
 {{- define "drover.program" -}}
 {{- $root := .root }}
@@ -73,7 +73,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       {{- with $values.topologySpreadConstraints }}
@@ -146,7 +146,7 @@ spec:
   {{- else }}
   maxUnavailable: {{ $budget.maxUnavailable }}
   {{- end }}
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -154,7 +154,7 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* All variables that the chart sets in a program. */}}
+{{/* All environment variables that the chart sets for a component. */}}
 {{- define "drover.env" -}}
 {{- $root := .root }}
 {{- $temporal := $root.Values.temporal }}
@@ -221,7 +221,7 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* Material that bridge and worker read from Secrets. */}}
+{{/* Secret volumes shared by the bridge and the worker. */}}
 {{- define "drover.volumes" -}}
 {{- $tls := .Values.temporal.tls }}
 {{- if and $tls.enabled $tls.caSecret }}

@@ -1,4 +1,4 @@
-{{- /* The bridge: starts runs and keeps their status; serves admission and, where asked for, the codec endpoint. */}}
+{{- /* The bridge starts runs and writes their status. It also serves the admission webhook and, if enabled, the codec endpoint. */}}
 {{- $webhook := .Values.webhook }}
 {{- $files := and $webhook.enabled (ne $webhook.certificates.from "bridge") }}
 {{- $codec := .Values.bridge.codec }}
@@ -7,7 +7,7 @@
 {{- if $webhook.enabled }}
 - { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
 - { name: DROVER_WEBHOOK_PORT, value: '9443' }
-# The chart keeps the configurations, so that they go with it; the bridge fills authorities in.
+# The chart owns the webhook configurations, so uninstalling removes them. The bridge injects the CA bundle.
 - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
 {{- if eq $webhook.certificates.from "bridge" }}
 - { name: DROVER_WEBHOOK_CERTIFICATE_LIFE, value: {{ $webhook.certificates.life }} }
@@ -46,7 +46,7 @@
 ) }}
 {{- if $codec.enabled }}
 ---
-# How people's browsers reach the codec endpoint. Put TLS before it: an Ingress or a Gateway.
+# Exposes the codec endpoint to users' browsers. Terminate TLS in front of it with an Ingress or a Gateway.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,6 +1,6 @@
 {{- /*
-What the schema cannot say: values that do not go together, and what the cluster lacks. All problems are told at once, before
-anything is applied. One line each: the value, what is wrong with it, what to do.
+Checks that the schema cannot express: conflicting values and missing cluster prerequisites. All problems are reported
+together, before anything is applied. Each line gives the value, the cause and the fix.
 */}}
 {{- $problems := printf "%s\n%s\n%s" (include "drover.problems.forms" .) (include "drover.problems.values" .) (include "drover.problems.cluster" .) }}
 {{- $lines := list }}
@@ -8,5 +8,5 @@ anything is applied. One line each: the value, what is wrong with it, what to do
 {{- if trim . }}{{ $lines = append $lines (printf "- %s" (trim .)) }}{{ end }}
 {{- end }}
 {{- if $lines }}
-{{- fail (printf "\n\nDrover cannot be installed like this:\n%s\n" (join "\n" $lines)) }}
+{{- fail (printf "\n\nDrover cannot be installed with these values:\n%s\n" (join "\n" $lines)) }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- /* The kinds: files/crds is deploy/crds, by `npm run generate`. Why they are templates says docs/dev/adr/0006-what-helm-keeps.md. */}}
+{{- /* The CRDs. `npm run generate` copies deploy/crds to files/crds. docs/dev/adr/0006-helm-managed-resources.md explains why they are templates. */}}
 {{- if .Values.crds.install }}
 {{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
 {{- $definition := $.Files.Get $path | fromYaml }}

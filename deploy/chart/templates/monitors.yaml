@@ -1,4 +1,4 @@
-{{- /* What the Prometheus operator scrapes: every program has /metrics at its port of probes. */}}
+{{- /* Prometheus Operator monitors. Every component serves /metrics on its health port. */}}
 {{- $programs := include "drover.programs" . | fromYamlArray }}
 {{- with .Values.monitoring }}
 {{- if .podMonitor.enabled }}

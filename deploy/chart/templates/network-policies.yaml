@@ -1,4 +1,4 @@
-{{- /* As deploy/programs/network-policy.yaml, for Drover's pods alone: the namespace may hold others. */}}
+{{- /* Like deploy/programs/network-policy.yaml, but selects only Drover's pods, because the namespace may contain others. */}}
 {{- with .Values.networkPolicy }}
 {{- if .enabled }}
 {{- $namespace := $.Release.Namespace }}
@@ -15,7 +15,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: drover }
   policyTypes: [Ingress, Egress]
   ingress:
-    # Probes come from the node, scrapes from wherever Prometheus is.
+    # Probes come from the node, and Prometheus may scrape from anywhere.
     - ports: [{ port: 8081 }]
   egress:
     - to:
@@ -37,7 +37,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     {{- end }}
-    # The API server is rarely a pod.
+    # The API server usually cannot be selected as a pod.
     - ports:
         {{- range .apiServerPorts }}
         - port: {{ . }}
@@ -83,7 +83,7 @@ spec:
       {{- include "drover.selector" (dict "component" "worker") | nindent 6 }}
   policyTypes: [Egress]
   egress:
-    # Beyond the cluster, but not where clouds hand out credentials.
+    # Destinations outside the cluster, except cloud metadata endpoints.
     - to:
         - ipBlock:
             cidr: 0.0.0.0/0
@@ -108,7 +108,7 @@ spec:
         {{- range .actionPorts }}
         - port: {{ . }}
         {{- end }}
-    # Applications of the cluster.
+    # Applications in the cluster.
     - to:
         - namespaceSelector:
             matchExpressions:

@@ -1,4 +1,4 @@
-{{- /* Alerts and dashboards: files/ has them as deploy/observability, by `npm run generate`. */}}
+{{- /* Alerts and dashboards. `npm run generate` copies them from deploy/observability to files/. */}}
 {{- with .Values.monitoring.prometheusRule }}
 {{- if .enabled }}
 apiVersion: monitoring.coreos.com/v1

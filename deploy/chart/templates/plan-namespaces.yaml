@@ -1,10 +1,10 @@
-{{- /* For each namespace with plans: deploy/rbac/plan-namespace.yaml without what is the team's own. */}}
+{{- /* For each plan namespace: deploy/rbac/plan-namespace.yaml, without the team's own ServiceAccounts and their Roles. */}}
 {{- if .Values.rbac.create }}
 {{- range .Values.planNamespaces }}
 {{- $namespace := .name }}
 {{- $labels := include "drover.labels" $ }}
 ---
-# The worker reads the runs' snapshots here and keeps the state before actions.
+# The worker reads run snapshots here, and stores the state of objects before actions change them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -21,7 +21,7 @@ subjects:
     name: drover-worker
     namespace: {{ $.Release.Namespace }}
 ---
-# It acts as these accounts and no others.
+# The worker may impersonate only these ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -52,14 +52,14 @@ subjects:
     name: drover-worker
     namespace: {{ $.Release.Namespace }}
   {{- if .parameterValues }}
-  # Looks up, before a run starts, the values of parameters with valueFrom.
+  # The bridge resolves valueFrom parameters before a run starts.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: {{ $.Release.Namespace }}
   {{- end }}
 {{- with .operators }}
 ---
-# Who may run plans here, as these accounts.
+# The subjects that may run plans in this namespace as these ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

@@ -1,4 +1,4 @@
-{{- /* drover-server: keeps states, plans and records of Terraform runs. */}}
+{{- /* drover-server stores the state, plans and records of Terraform runs. */}}
 {{- define "drover.server.env" }}
 {{- $server := .Values.server }}
 {{- with $server.store.databaseSecret }}
@@ -73,7 +73,7 @@ spec:
     - { name: tasks, port: 8445, targetPort: tasks, appProtocol: https }
     {{- end }}
 ---
-# Where the command line finds it.
+# The CLI discovers the server here.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -103,7 +103,7 @@ spec:
 {{- end }}
 {{- if .Values.rbac.create }}
 ---
-# It asks who somebody is and what they may do, and nothing else.
+# The server only authenticates and authorizes its callers.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -147,7 +147,7 @@ subjects:
 {{- end }}
 {{- if .Values.networkPolicy.enabled }}
 ---
-# Jobs of any namespace, agents and people reach it, each with a token.
+# Jobs in any namespace, agents and users connect to the server, each with a token.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,4 @@
-{{- /* How the API server reaches admission, and the certificates of cert-manager where they are asked for. */}}
+{{- /* The admission webhook's Service and, if enabled, its cert-manager certificates. */}}
 {{- if .Values.webhook.enabled }}
 apiVersion: v1
 kind: Service
@@ -18,7 +18,7 @@ spec:
 {{- if not $issuer }}
 {{- $issuer = dict "kind" "Issuer" "name" "drover-webhook" }}
 ---
-# An authority of its own, which outlives many certificates: all bridges are trusted while they take a new one over.
+# A dedicated CA that outlives many serving certificates, so that every bridge stays trusted during a rotation.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

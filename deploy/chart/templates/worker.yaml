@@ -1,4 +1,4 @@
-{{- /* The worker: carries actions out. It fetches configurations into /tmp, and its root is read-only. */}}
+{{- /* The worker runs actions. Its root filesystem is read-only, so it downloads Terraform configurations to /tmp. */}}
 {{- define "drover.worker.env" }}
 {{- $egress := .Values.egress }}
 {{- $never := $egress.never }}

@@ -1,5 +1,5 @@
-# In place of the base above, for Terraform runs: Drover with drover-server on a database. It needs the three Secrets that
-# docs/terraform/server.md names.
+# Use this instead of the parent base for Terraform runs. It adds drover-server with a database store, and requires the
+# three Secrets listed in docs/terraform/server.md.
 #   kubectl apply --server-side -f deploy/crds
 #   kubectl apply --server-side -k deploy/kustomize/terraform
 apiVersion: kustomize.config.k8s.io/v1beta1

@@ -1,5 +1,6 @@
-# The gateway, on the global hub; only for agents that take CloudEvents (docs/hub-migration/cloudevents.md). It needs ConfigMap
-# drover-global as an agent does, and Secret drover-gateway with kafka.json and the files that this names.
+# The gateway runs on the global hub, and is needed only for agents that use CloudEvents
+# (docs/hub-migration/cloudevents.md). Like an agent, it requires ConfigMap drover-global. It also requires Secret
+# drover-gateway, with kafka.json and the files that kafka.json references.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,4 @@
-# The agent's account on a hub, and its rights. docs/operate/security.md says what they would let an intruder do.
+# The agent's ServiceAccount and RBAC on a hub. docs/operate/security.md describes what an attacker could do with them.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -18,7 +18,7 @@ rules:
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [managedclusters]
     verbs: [get, list, watch, create, update, delete]
-  # The hub's admission asks for these when hubAcceptsClient changes, and when a cluster names its set.
+  # The hub's admission webhook requires these when hubAcceptsClient changes, and when a cluster sets its cluster set.
   - apiGroups: [register.open-cluster-management.io]
     resources: [managedclusters/accept]
     verbs: [update]
@@ -34,7 +34,7 @@ rules:
   - apiGroups: ['']
     resources: [namespaces]
     verbs: [get, list, watch, create, delete]
-  # As a source.
+  # Permissions on a source hub.
   - apiGroups: [config.open-cluster-management.io]
     resources: [klusterletconfigs]
     verbs: [get, list, create, update, delete]
@@ -45,7 +45,7 @@ rules:
   - apiGroups: [observability.open-cluster-management.io]
     resources: [observabilityaddons]
     verbs: [get, update, delete]
-  # To refuse clusters that the hub has provisioned.
+  # Used to reject clusters that the hub provisioned.
   - apiGroups:
       - hive.openshift.io
       - extensions.hive.openshift.io
@@ -54,7 +54,7 @@ rules:
       - siteconfig.open-cluster-management.io
     resources: ['*']
     verbs: [list]
-  # As a target. It can grant only the registration role, and what it holds itself.
+  # Permissions on a target hub. The agent can grant only the registration role and permissions that it already has.
   - apiGroups: [operator.open-cluster-management.io]
     resources: [clustermanagers]
     resourceNames: [cluster-manager]
@@ -81,7 +81,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-
 subjects:
   - { kind: ServiceAccount, name: drover-hub-agent, namespace: multicluster-global-hub-agent }
 ---
-# Its key, and the Placements that migrations name.
+# The agent's key, and the Placements that migrations reference.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -108,7 +108,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-hub-age
 subjects:
   - { kind: ServiceAccount, name: drover-hub-agent, namespace: multicluster-global-hub-agent }
 ---
-# Secrets bootstrap-<target>. Where the targets are known, name them in resourceNames for all verbs but create.
+# The bootstrap-<target> Secrets. If you know the targets, list them in resourceNames for every verb except create.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

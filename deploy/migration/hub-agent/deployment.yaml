@@ -1,4 +1,5 @@
-# The agent of one hub. It only dials out. ConfigMap drover-global is made as docs/hub-migration/overview.md#installing says.
+# The agent for one hub. It opens only outbound connections. To create ConfigMap drover-global, see
+# docs/hub-migration/overview.md#install.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -5,7 +5,7 @@ metadata:
   namespace: multicluster-global-hub-agent
 spec: {}
 ---
-# A real hub writes this by itself. The simulated one has no scheduler.
+# On a real hub, the scheduler creates this object. The simulated hub has no scheduler.
 apiVersion: cluster.open-cluster-management.io/v1beta1
 kind: PlacementDecision
 metadata:

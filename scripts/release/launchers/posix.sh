@@ -1,8 +1,8 @@
 #!/bin/sh
-# Starts Drover's command line with the Node.js of this machine; DROVER_NODE names another one.
+# Starts the Drover CLI with the Node.js on the PATH. Set DROVER_NODE to use a different binary.
 set -eu
 self=$0
-# It may have been called by a link, as kubectl's plugins are.
+# Resolve symlinks, because kubectl plugins are often installed as links.
 while [ -h "$self" ]; do
   link=$(readlink "$self")
   case $link in
@@ -13,7 +13,7 @@ done
 here=$(CDPATH='' cd "$(dirname "$self")" && pwd -P)
 node=${DROVER_NODE:-node}
 if ! command -v "$node" >/dev/null 2>&1; then
-  echo "error: there is no Node.js ($node); install 20.19 or newer, or name one with DROVER_NODE" >&2
+  echo "error: Node.js not found ($node); install 20.19 or newer, or set DROVER_NODE to its path" >&2
   exit 3
 fi
 exec "$node" "$here/bin/$(basename "$self").js" "$@"

@@ -1,4 +1,4 @@
-# Every value that brings something in which the defaults lack.
+# Sets every value that renders something the defaults do not.
 image:
   {
     repository: registry.example.com/drover,

@@ -1,4 +1,4 @@
-# The other way wherever there are two, beside everything-values.yaml.
+# Selects the alternative to everything-values.yaml wherever there are two options.
 image: { tag: 0.2.0-rc.1 }
 rbac: { userRoles: false }
 temporal: { ui: '', tls: { enabled: true } }

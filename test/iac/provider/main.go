@@ -1,5 +1,5 @@
-// A provider for tests. Its one resource lives in the counter server (../counter.ts), which decides what is slow and
-// what fails, and counts every creation.
+// A Terraform provider for tests. Its only resource is stored in the counter server (../counter.ts), which injects
+// delays and failures and counts every creation.
 package main
 
 import (

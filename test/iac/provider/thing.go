@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringplanmodifier"
 )
 
-// thing is a counter_thing, as state and server have it.
+// thing is a counter_thing as stored in the state and on the server.
 type thing struct {
 	ID      string `tfsdk:"id" json:"id"`
 	Name    string `tfsdk:"name" json:"name"`
@@ -22,7 +22,7 @@ type thing struct {
 	Padding string `tfsdk:"padding" json:"padding"`
 }
 
-// wanted is a thing as a configuration has it: what the server decides is null.
+// wanted is a thing as written in a configuration. Server-computed attributes are null.
 type wanted struct {
 	ID      *string `tfsdk:"id" json:"-"`
 	Name    string  `tfsdk:"name" json:"name"`
@@ -82,8 +82,8 @@ func (t *things) Delete(ctx context.Context, req resource.DeleteRequest, resp *r
 	t.ask(http.MethodDelete, known.ID, nil, &resp.Diagnostics)
 }
 
-// ask returns nil where there is no such thing, or after an error. It takes no context: a request that has left is
-// seen through when the engine is interrupted, so that what it creates gets into the state.
+// ask returns nil if the thing does not exist or the request fails. It takes no context, so that an in-flight request
+// completes when the engine is interrupted and the created resource is recorded in the state.
 func (t *things) ask(method, id string, body any, problems *diag.Diagnostics) *thing {
 	fail := func(detail string) *thing {
 		problems.AddError("the counter server refuses: "+detail, "")
