@@ -353,7 +353,7 @@ describe('pause', () => {
     const summaries = (events ?? [])
       .filter((event) => event.timerStartedEventAttributes)
       .map((event) => Buffer.from(event.userMetadata?.summary?.data ?? []).toString());
-    expect(summaries.filter((summary) => summary.includes('waits for a decision'))).toHaveLength(99);
+    expect(summaries.filter((summary) => summary.includes("waiting for a decision"))).toHaveLength(99);
     expect(Math.max(...run.recording.mirrors.map((update) => update.paused?.reminder ?? 0))).toBe(100);
   });
 });
