@@ -18,7 +18,7 @@ const find = (text: string): unknown => {
   return path.ok ? findByPath(path.steps, object) : path.problem;
 };
 
-describe('paths', () => {
+describe('JSONPath expressions', () => {
   it.each([
     ['{.status.phase}', ['Running']],
     ['.status.phase', ['Running']],

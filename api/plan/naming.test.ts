@@ -58,7 +58,7 @@ describe('labelValue', () => {
   });
 });
 
-describe('ids', () => {
+describe('IDs', () => {
   it('uses the first eight characters of the kube-system UID', () => {
     expect(clusterId('0f3c2b1a-9d8e-4c7b-a6f5-123456789012')).toBe('0f3c2b1a');
   });
