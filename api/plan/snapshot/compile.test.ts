@@ -279,7 +279,7 @@ describe('outputs', () => {
   });
 });
 
-describe('bodies', () => {
+describe('action bodies', () => {
   it('are not inlined when their total size is too large [S6.14]', () => {
     const actions = [http('a', `https://x/${'y'.repeat(600)}`), http('b', `https://x/${'y'.repeat(600)}`)];
     expect(actionsOf(compiled({ actions }, 2000)).map((action) => action.body !== undefined)).toEqual([
@@ -333,7 +333,7 @@ describe('bodies', () => {
   });
 });
 
-describe('refusals', () => {
+describe('errors', () => {
   it('reports a missing workflow', () => {
     const value = snapshot({});
     value.workflows = {};

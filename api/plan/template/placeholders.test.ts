@@ -85,7 +85,7 @@ describe('findPlaceholders', () => {
   test.each([
     ['openers', '{{ '.repeat(100_000)],
     ['braces', '{'.repeat(300_000)],
-    ['beginnings', '{{ .params.'.repeat(30_000)],
+    ['prefixes', '{{ .params.'.repeat(30_000)],
     ['closed late', `${'{{ a '.repeat(100_000)}}}`],
     ['shell', '$(params.'.repeat(30_000)],
     ['defaults', `{{ .params.x | default "${'\\"'.repeat(100_000)}`],
