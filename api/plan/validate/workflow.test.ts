@@ -121,7 +121,7 @@ describe('valid workflows', () => {
   });
 });
 
-describe('shape', () => {
+describe('schema validation', () => {
   it.each([
     [undefined, ''],
     ['text', ''],
@@ -502,7 +502,7 @@ describe('rules', () => {
       ['error InvalidJob spec.actions[0].job.template.spec.suspend'],
     ],
     [
-      'pods of Jobs end',
+      'Job pods must terminate',
       [job({}, { ...pod, restartPolicy: 'Always' })],
       ['error InvalidJob spec.actions[0].job.template.spec.template.spec.restartPolicy'],
     ],
