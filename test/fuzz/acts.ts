@@ -1,6 +1,6 @@
 /**
- * What somebody does with a plan: runs that end well, fail, are cancelled or go on, and reverts of them. What has to become
- * of each is worked out from the rules of reverts as they are written (docs/dev/contracts/plans.md#revert), not from the code.
+ * Generates executions of a plan: runs that succeed, fail, are cancelled or keep running, and reverts of those runs.
+ * Expected results come from the documented revert rules (docs/dev/contracts/plans.md#revert), not from the code.
  */
 import type { Dice } from './dice.js';
 import type { Fields } from './fields.js';
@@ -17,12 +17,12 @@ export type Ending =
       broken: 'None' | 'Unknown' | 'Done';
     };
 
-/** An execution. */
+/** An execution to create, and how its run ends. */
 export interface Act {
   name: string;
   spec: unknown;
   ends: Ending;
-  /** Parts of messages, one of which is to be in the refusal. Absent: it is to be let in. */
+  /** Message fragments, one of which the rejection must contain. Absent if the execution must be admitted. */
   refusal?: string[];
 }
 
@@ -33,13 +33,13 @@ interface Known {
   isReverted: boolean;
 }
 
-/** Acts that are legal in their form; those that the rules forbid say so. */
+/** Generates well-formed executions. Those that the revert rules forbid have `refusal` set. */
 export function legalActs(dice: Dice, values: Fields): Act[] {
   const known: Known[] = [];
   const acts: Act[] = [];
   for (let left = dice.int(2, 5); left > 0; left -= 1) {
     const isFirst = known.length === 0;
-    // Names are taken once, as in a cluster: also those of acts that are to be refused.
+    // Names are never reused, not even those of executions that will be rejected.
     const name = `x${acts.length}`;
     const act = isFirst || dice.chance(25) ? execute(dice, name, known, values) : revert(dice, name, known);
     acts.push(act);
@@ -60,7 +60,7 @@ function remember({ name, spec, ends }: Act, known: Known[]): void {
 
 const isBusy = (known: readonly Known[]): boolean => known.some(({ ends }) => ends.phase === 'Running');
 
-/** Whether something may be left of what a run has done. */
+/** Whether the run may have left changes behind. */
 const leaves = ({ ends }: Known): boolean =>
   ends.phase === 'Succeeded' || (ends.phase !== 'Running' && (ends.done || ends.broken !== 'None'));
 
@@ -68,7 +68,7 @@ function execute(dice: Dice, name: string, known: readonly Known[], values: Fiel
   const runs = known.filter(({ operation }) => operation === 'Execute');
   const succeeded = runs.filter(({ ends }) => ends.phase === 'Succeeded');
   const isExecuted = succeeded.at(-1)?.isReverted === false;
-  // Which of several has made the plan Executed is not for this model to say.
+  // The model does not decide which of several runs made the plan Executed.
   const rerun = succeeded.length > 0 && (!isExecuted || dice.chance(80));
   const refusal = [
     ...(isBusy(known) ? ['is in use'] : []),
@@ -99,11 +99,11 @@ function revert(dice: Dice, name: string, known: readonly Known[]): Act {
   const isLater = (one: Known, index: number): boolean =>
     index > since && one.operation === 'Execute' && !one.isReverted && leaves(one);
   const refusal = [
-    ...(isBusy(known) ? ['is in use', 'wait until it has ended'] : []),
+    ...(isBusy(known) ? ['is in use', 'wait for it to finish'] : []),
     ...(target.operation === 'Revert' ? ['only an Execute can be reverted'] : []),
-    ...(target.isReverted ? ['was reverted by'] : []),
-    ...(!force && known.some(isLater) ? ['ran later and is not reverted'] : []),
-    ...(leaves(target) ? [] : ['has done nothing that could be undone']),
+    ...(target.isReverted ? ['was already reverted by'] : []),
+    ...(!force && known.some(isLater) ? ['ran later and has not been reverted'] : []),
+    ...(leaves(target) ? [] : ['made no changes that can be undone']),
   ];
   return {
     name,
@@ -113,7 +113,7 @@ function revert(dice: Dice, name: string, known: readonly Known[]): Act {
       revertExecutionRef: target.name,
       ...(force && { force }),
     },
-    // One that fails has undone a part, and can be run again.
+    // A failed revert has undone some actions and can be retried.
     ends: dice.chance(70) ? { phase: 'Succeeded' } : { phase: 'Failed', done: false, broken: 'Unknown' },
     ...(refusal.length > 0 && { refusal }),
   };

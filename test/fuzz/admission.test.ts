@@ -1,4 +1,7 @@
-/** A part of what `npm run fuzz` looks at, in memory; test/admission/fuzz.test.ts has a sample on the real API server. */
+/**
+ * A sample of the cases of `npm run fuzz`, in memory. test/admission/fuzz.test.ts runs a sample against a real API
+ * server.
+ */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { noCounts, storyProperty } from './properties.js';
@@ -6,7 +9,7 @@ import { noCounts, storyProperty } from './properties.js';
 const CASES = 2000;
 
 it(
-  `${CASES} objects: none brings admission down, none that is let in is wrong at its start, none that is allowed is refused`,
+  `for ${CASES} objects, admission never crashes, admits nothing that is invalid at start, and rejects nothing that is allowed`,
   {
     timeout: 600_000,
   },
@@ -15,7 +18,7 @@ it(
     for (let seed = 20; counts.objects < CASES; seed += 1) {
       await fc.assert(storyProperty(counts), { seed, numRuns: 50 });
     }
-    // All of it happens often enough for this to say something.
+    // Every outcome must occur often enough for the test to be meaningful.
     expect(counts.accepted).toBeGreaterThan(CASES / 3);
     expect(counts.refused).toBeGreaterThan(CASES / 10);
     expect(counts.runs).toBeGreaterThan(CASES / 10);

@@ -1,4 +1,4 @@
-/** The bridge's own admission, checks and start, over an API server and a Temporal in memory. */
+/** Runs the bridge's real admission, validation and start logic against an in-memory API server and Temporal. */
 import { API_VERSION } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
 import { runWorkflowId } from '../../api/plan/naming.js';
@@ -16,21 +16,24 @@ import type { RunInput } from '../../workflows/plan/contract.js';
 import type { Act, Ending } from './acts.js';
 import type { Story } from './model.js';
 
-/** What became of an object. */
+/** The outcome for one object of a scenario. */
 export interface Told {
   kind: Kind;
   name: string;
-  /** What admission said; empty when it was let in. */
+  /** The rejection message from admission. Empty if the object was admitted. */
   refused: string;
-  /** What the bridge found wrong with it later. */
+  /** A problem that the bridge found after admission. */
   wrong?: string | undefined;
-  /** Of an execution: what was to become of it. */
+  /** For an execution: its expected outcome. */
   act?: Act;
-  /** Of an execution whose run began. */
+  /** Set for an execution whose run started. */
   isRevert?: boolean;
 }
 
-/** Tells a story to the bridge, object by object. What is not let in is not there for what comes later. */
+/**
+ * Submits a scenario to the bridge, object by object. Rejected objects are not stored, so later objects cannot use
+ * them.
+ */
 export async function tell(story: Story): Promise<Told[]> {
   const world = createWorld();
   const started: RunInput[] = [];
@@ -48,7 +51,7 @@ export async function tell(story: Story): Promise<Told[]> {
   const mirror = speaksItself(deps);
   const told: Told[] = [];
 
-  /** Asks as the API server does: over JSON. */
+  /** Sends an admission request through JSON, as the API server does. */
   async function review(
     kind: Kind,
     object: { metadata: { name: string; namespace: string } },
@@ -72,7 +75,7 @@ export async function tell(story: Story): Promise<Told[]> {
     JSON.stringify(answer(request, response));
     if (response.allowed) return '';
     if (response.message.trim() === '' || response.causes.length === 0) {
-      throw new Error(`${kind} is refused without a reason`);
+      throw new Error(`${kind} was rejected without a reason`);
     }
     return response.message;
   }
@@ -93,7 +96,7 @@ export async function tell(story: Story): Promise<Told[]> {
     spec: JSON.parse(JSON.stringify(spec ?? null)) as never,
   });
 
-  /** Asks, and stores what is let in. */
+  /** Runs admission and stores the object if it is admitted. */
   async function create<T extends DRWorkflow | DRPlan | DRPlanExecution>(
     kind: Kind,
     part: { name: string; namespace?: string; spec: unknown },
@@ -125,7 +128,7 @@ export async function tell(story: Story): Promise<Told[]> {
   for (const act of story.acts) await run(act);
   return told;
 
-  /** An execution from its creation to the end of its run, which ends as the story says. */
+  /** Takes an execution from its creation to the end of its run, which ends as the scenario specifies. */
   async function run(part: Act): Promise<void> {
     await nextMillisecond();
     const { told: entry, object } = await create<CachedExecution>('DRPlanExecution', part, caches.executions);
@@ -172,37 +175,37 @@ export async function tell(story: Story): Promise<Told[]> {
       ...(entry.isRevert && { undone, unreverted: steps.filter((one) => !undone.includes(one)) }),
     });
     const { phase } = world.read<DRPlanExecution>('DRPlanExecution', part.name).status ?? {};
-    if (phase !== ends.phase) entry.wrong = `ends as ${phase}, and is to end as ${ends.phase}`;
+    if (phase !== ends.phase) entry.wrong = `ended as ${phase}, expected ${ends.phase}`;
     for (const found of world.runsById.values())
       if (found.memo?.uid === own.run.uid) found.state = 'Completed';
-    // The plan's phase follows, as a watch would have it looked at again.
+    // Update the cache with the plan's new phase, as a watch would.
     const plan = world.read<DRPlan | undefined>('DRPlan', own.run.plan.name);
     if (plan !== undefined) caches.plans.learn(plan);
   }
 
-  /** A revert that is run again leaves alone what has been undone. */
+  /** A retried revert must skip the steps that are already undone. */
   function undoneTwice({ spec }: Act, steps: readonly string[]): string | undefined {
     const { revertExecutionRef = '' } = spec as { revertExecutionRef?: string };
     const { status } = world.read<DRPlanExecution>('DRPlanExecution', revertExecutionRef);
     const again = steps.filter((one) => status?.undone?.includes(one));
-    return again.length === 0 ? undefined : `undoes again what is undone: ${again.join(', ')}`;
+    return again.length === 0 ? undefined : `repeats steps that are already undone: ${again.join(', ')}`;
   }
 }
 
-/** The message of a condition that says no. */
+/** Returns the reason and message of the Ready condition, or undefined if it is True. */
 function readyOf({ status }: DRWorkflow | DRPlan): string | undefined {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.status === 'True'
     ? undefined
-    : `${ready?.reason ?? 'not looked at'}: ${ready?.message ?? ''}`;
+    : `${ready?.reason ?? 'not reconciled'}: ${ready?.message ?? ''}`;
 }
 
-/** Runs of one plan never begin in the same millisecond: the lock is between them. */
+/** Runs of one plan never start in the same millisecond, because the plan lock serializes them. */
 async function nextMillisecond(): Promise<void> {
   for (const now = Date.now(); Date.now() === now;) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Stages as the run leaves them: in one that does not go well an action breaks, and the rest is left out. */
+/** Returns the final stage statuses. In an unsuccessful run, one action fails and the rest are skipped. */
 function ended(
   stages: readonly StageStatus[],
   ends: Exclude<Ending, { phase: 'Running' }>,

@@ -1,22 +1,22 @@
-/** Choices of a generator: made by fast-check, so that a case can be repeated and made smaller. */
+/** Random choices drawn from fast-check, so that a case can be reproduced and shrunk. */
 import fc from 'fast-check';
 import type { GeneratorValue } from 'fast-check';
 
 export interface Dice {
-  /** A whole number between both, included. */
+  /** An integer from `min` to `max`, inclusive. */
   int(min: number, max: number): number;
   one<T>(values: readonly T[]): T;
-  /** True in so many of a hundred cases. */
+  /** True with a probability of `percent` percent. */
   chance(percent: number): boolean;
-  /** As many values as drawn, each from its number. */
+  /** A list of random length, with each item built from its index. */
   list<T>(min: number, max: number, make: (index: number) => T): T[];
-  /** The members, each left out in so many of a hundred cases. */
+  /** An object in which each member is omitted with a probability of `absent` percent. */
   some<T extends object>(absent: number, members: { [K in keyof T]: () => T[K] }): Partial<T>;
 }
 
 const integer = (min: number, max: number) => fc.integer({ min, max });
 
-/** Dice over the generator of one case. */
+/** Wraps the fast-check generator of one case. */
 export function diceOf(g: GeneratorValue): Dice {
   const int = (min: number, max: number): number => (min >= max ? min : g(integer, min, max));
   const dice: Dice = {

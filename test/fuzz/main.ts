@@ -1,21 +1,21 @@
 /**
- * `npm run fuzz`: puts stories before the admission and the start of the bridge until enough objects were seen; with
- * `--undo`, has sequences of actions undone.
+ * `npm run fuzz`: submits random scenarios to the bridge's admission and start logic until enough objects have been
+ * checked. With `--undo`, it runs and undoes sequences of actions instead.
  */
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 import { noCounts, storyProperty } from './properties.js';
 import { undoProperty } from './undo/story.js';
 
-const HELP = `Makes objects at random, good and bad, and checks that admission never fails, that what it lets in is valid when
-its run starts, and that it lets in all that the data model allows. No server is needed.
+const HELP = `Generates random valid and invalid objects. Checks that admission never crashes, that admitted objects are valid when
+their run starts, and that everything the data model allows is admitted. No server is needed.
 
-  --cases N   objects to be looked at, or sequences to be undone (100000)
-  --undo      instead, sequences of actions on one object are carried out in memory and undone to the last byte
-  --seed N    what one seed has made, the same seed makes again (by the clock)
-  --path P    only the case that a failure has named
+  --cases N   number of objects to check, or of sequences to undo (default 100000)
+  --undo      instead, run sequences of actions on one object in memory and check that undo restores it exactly
+  --seed N    random seed; the same seed generates the same cases (default: from the clock)
+  --path P    run only the case that a failure reported
 `;
-/** Stories between two lines of progress; each has a seed of its own. */
+/** Scenarios per batch. Each batch has its own seed and prints one progress line. */
 const BATCH = 100;
 
 const { values } = parseArgs({
@@ -34,7 +34,7 @@ if (values.help) {
 const cases = Number(values.cases);
 const first = Number(values.seed ?? Date.now() % 2 ** 31);
 if (!Number.isInteger(cases) || cases < 1 || !Number.isInteger(first)) {
-  process.stderr.write(`--cases and --seed are whole numbers\n\n${HELP}`);
+  process.stderr.write(`--cases and --seed must be integers\n\n${HELP}`);
   process.exit(2);
 }
 
@@ -53,7 +53,7 @@ for (; work.seen() < cases; seed += 1) {
     const reason =
       errorInstance instanceof Error ? (errorInstance.stack ?? errorInstance.message) : String(errorInstance);
     const how = `${values.undo ? '--undo ' : ''}--seed ${seed} --cases 1 --path ${counterexamplePath ?? '0'}`;
-    process.stdout.write(`FAILED after ${work.seen()} cases\n${reason}\n\nagain: npm run fuzz -- ${how}\n`);
+    process.stdout.write(`FAILED after ${work.seen()} cases\n${reason}\n\nto reproduce: npm run fuzz -- ${how}\n`);
     process.exit(1);
   }
   if (values.path !== undefined) break;
@@ -73,9 +73,9 @@ interface Work {
   check(
     options: Batch,
   ): Promise<Pick<fc.RunDetails<unknown>, 'failed' | 'errorInstance' | 'counterexamplePath'>>;
-  /** Cases so far. */
+  /** Number of cases checked so far. */
   seen(): number;
-  /** What they were, for a person. */
+  /** A human-readable summary of those cases. */
   told(): string;
 }
 
@@ -85,7 +85,7 @@ function admitting(): Work {
     check: (options) => fc.check(storyProperty(counts), options),
     seen: () => counts.objects,
     told: () =>
-      `${counts.stories} stories: ${counts.accepted} let in, ${counts.refused} refused, ${counts.runs} runs (${counts.reverts} reverts)`,
+      `${counts.stories} scenarios: ${counts.accepted} admitted, ${counts.refused} rejected, ${counts.runs} runs (${counts.reverts} reverts)`,
   };
 }
 
@@ -94,6 +94,6 @@ function undoing(): Work {
   return {
     check: (options) => fc.check(undoProperty(counts), options),
     seen: () => counts.stories,
-    told: () => `${counts.steps} steps forward and back`,
+    told: () => `${counts.steps} forward and undo steps`,
   };
 }

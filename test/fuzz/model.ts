@@ -1,18 +1,18 @@
 /**
- * What the data model allows, written down from its tables and validation rules alone: nothing of the checks that are
- * under test is used here. Every story that this makes is to be let in, to run, and to be undone.
+ * Generates what the data model allows, based only on its documented tables and validation rules. It uses none of the
+ * validation code under test. Every generated scenario must be admitted, run and undone.
  */
 import type { Act } from './acts.js';
 import { legalActs } from './acts.js';
 import type { Fields, Json } from './fields.js';
 import type { Dice } from './dice.js';
 
-/** Objects that are created one after the other, and what somebody does with them. */
+/** Objects to create in order, and the executions that use them. */
 export interface Story {
   workflows: { name: string; namespace: string; spec: unknown }[];
-  /** Plans that the plan may run as a part of itself, and the plan, in this order. */
+  /** The nested plans, followed by the main plan. */
   plans: { name: string; spec: unknown }[];
-  /** Executions of the plan, and reverts of them. */
+  /** Executions of the plan, and their reverts. */
   acts: Act[];
 }
 
@@ -41,13 +41,13 @@ const TEXTS = [
   '0',
 ];
 
-/** Undefined members are left out, as in JSON. */
+/** Omits undefined members, as JSON does. */
 const defined = (fields: Record<string, Json | undefined>): Fields =>
   Object.fromEntries(
     Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined),
   );
 
-/** Draws from a list without putting back. */
+/** Draws from a list without replacement. */
 function distinct(dice: Dice, from: readonly string[], min: number, max: number): string[] {
   const left = [...from];
   return dice.list(min, Math.min(max, left.length), () => {
@@ -56,7 +56,7 @@ function distinct(dice: Dice, from: readonly string[], min: number, max: number)
   });
 }
 
-/** A value of a type, as it is written: text in the first generation, scalars later. */
+/** Returns a value of the type, either as a string (the first-generation format) or as a scalar. */
 function valueOf(dice: Dice, type: Parameter['type']): Json {
   switch (type) {
     case 'number': {
@@ -72,7 +72,7 @@ function valueOf(dice: Dice, type: Parameter['type']): Json {
   }
 }
 
-/** A workflow and what plans have to know of it. */
+/** A generated workflow, with the details that plans need to use it. */
 interface Made {
   name: string;
   namespace: string;
@@ -80,11 +80,11 @@ interface Made {
   spec: Fields;
 }
 
-/** Writes the texts of one action: placeholders of what is there at this point, and nothing else. */
+/** Generates the strings of one action, using only placeholders that are available to that action. */
 class Writer {
   readonly dice: Dice;
   readonly parameters: readonly Parameter[];
-  /** Actions that are known to come before. */
+  /** Actions that are guaranteed to run earlier. */
   readonly before: readonly string[];
 
   constructor(dice: Dice, parameters: readonly Parameter[], before: readonly string[]) {
@@ -114,7 +114,7 @@ class Writer {
       .join(dice.one(['', ' ', '-']));
   }
 
-  /** Only parameters that are text make names; the actions of a story never run. */
+  /** Only string parameters are used in names. The actions of a scenario never run. */
   name(): string {
     const texts = this.parameters.filter(({ type }) => type === undefined || type === 'string');
     const { dice } = this;
@@ -138,7 +138,7 @@ function http(writer: Writer): Fields {
         Object.fromEntries(
           distinct(dice, ['Content-Type', 'X-Site', 'Authorization'], 0, 3).map((name) => [
             name,
-            // What HTTP can carry.
+            // Only characters that are valid in an HTTP header.
             name === 'Content-Type' ? 'text/plain' : `v1 ${writer.placeholder()}`,
           ]),
         ),
@@ -272,7 +272,7 @@ function resource(writer: Writer, operation: string | undefined): Fields {
 
 const TYPES = ['HTTP', 'Job', 'Localization', 'Subscription', 'KubernetesResource'] as const;
 
-/** Type and body of an action or of a rollback. */
+/** Generates the type and body of an action or a rollback. */
 function block(writer: Writer, needsNoRollback: boolean): { fields: Fields; patches: boolean } {
   const { dice } = writer;
   const type = dice.one(TYPES);
@@ -316,7 +316,8 @@ function action(
   parameters: readonly Parameter[],
   earlier: readonly string[],
 ): Fields {
-  // With dependsOn anywhere the order of the list says nothing, so what is read is depended on.
+  // Once any action has dependsOn, list order no longer applies, so an action must depend on every action that it
+  // reads.
   const dependsOn = dice.chance(20) ? distinct(dice, earlier, 0, 2) : [...earlier];
   const before = dependsOn.filter((other) => /^\w/.test(other));
   const writer = new Writer(dice, parameters, before);
@@ -341,7 +342,7 @@ function workflow(dice: Dice, name: string, namespace: string): Made {
   const parameters = distinct(dice, PARAMETERS, 0, 4).map((parameter): Parameter & { fields: Fields } => {
     const type = dice.one([undefined, 'string', 'number', 'boolean'] as const);
     const required = dice.chance(40);
-    // Without a default, whoever leaves it out cannot use it.
+    // An optional parameter needs a default, or it could not be used when a plan omits it.
     const hasDefault = !required || dice.chance(50);
     return {
       name: parameter,
@@ -389,13 +390,16 @@ function workflow(dice: Dice, name: string, namespace: string): Made {
   return { name, namespace, parameters, spec };
 }
 
-/** Gives a value for a parameter, as a plan does: in the field of the first generation or that of the later ones. */
+/** Sets a parameter as a plan does, in either `value` or `default` (format generations differ). */
 const given = (dice: Dice, { name, type }: Pick<Parameter, 'name' | 'type'>): Fields => ({
   name,
   [dice.one(['value', 'default'])]: valueOf(dice, type),
 });
 
-/** Parameters of these names that have one type wherever they are declared: a global value has to suit all of them. */
+/**
+ * Returns the parameters that have the same type in every workflow that declares them, so that one global value suits
+ * all.
+ */
 function sharedParameters(workflows: readonly Made[]): Parameter[] {
   const byName = new Map<string, Parameter[]>();
   for (const { parameters } of workflows) {
@@ -410,7 +414,7 @@ function sharedParameters(workflows: readonly Made[]): Parameter[] {
   });
 }
 
-/** One story that is to go well. */
+/** Generates a valid scenario. */
 export function legalStory(dice: Dice): Story {
   const workflows = dice.list(1, 2, (n) => workflow(dice, `w${n}`, dice.chance(85) ? 'ns' : 'other'));
   const shared = sharedParameters(workflows);
@@ -418,7 +422,7 @@ export function legalStory(dice: Dice): Story {
   const globals = new Set(global.map(({ name }) => name));
   const use = (): Fields => {
     const made = dice.one(workflows);
-    // Values of a required parameter may not be empty, and none of ours is.
+    // A required parameter must not be empty, and no generated value is.
     const own = made.parameters.filter(
       (parameter) => (parameter.required && !globals.has(parameter.name)) || dice.chance(25),
     );
@@ -445,7 +449,7 @@ export function legalStory(dice: Dice): Story {
       workflows: dice.list(1, 2, use),
     }),
   );
-  // A later stage may stand first.
+  // Stages may be listed before their dependencies.
   if (dice.chance(30)) stages.reverse();
   const overrides = shared.filter(() => dice.chance(20));
   const written = workflows.map(({ name, namespace, spec }) => ({ name, namespace, spec }));
@@ -475,7 +479,7 @@ export function legalStory(dice: Dice): Story {
   };
 }
 
-/** A plan that the plan runs as a part of itself. */
+/** Generates a nested plan for the main plan to run. */
 function innerPlan(dice: Dice, workflows: readonly Made[]): { name: string; spec: Fields } {
   const made = dice.one(workflows);
   const needed = made.parameters.filter(({ required }) => required);

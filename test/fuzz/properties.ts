@@ -1,4 +1,4 @@
-/** What holds of every story, good or spoilt. */
+/** Properties that hold for every scenario, valid or mutated. */
 import fc from 'fast-check';
 import { tell } from './bridge.js';
 import type { Told } from './bridge.js';
@@ -7,27 +7,27 @@ import { legalStory } from './model.js';
 import type { Story } from './model.js';
 import { spoil } from './spoil.js';
 
-/** What was counted on the way. */
+/** Statistics of a fuzz run. */
 export interface Counts {
   stories: number;
-  /** Objects that were put before admission: these are the cases. */
+  /** Objects submitted to admission. Each is one case. */
   objects: number;
   accepted: number;
   refused: number;
-  /** Runs that began, and went as they were to go. */
+  /** Runs that started and ended as expected. */
   runs: number;
-  /** Those among them that undid another. */
+  /** How many of those runs were reverts. */
   reverts: number;
 }
 
-/** Reasons of plans that are let in although something is missing that may still come. */
+/** Reasons for which a plan is admitted but not ready: it references an object that may be created later. */
 const MAY_STILL_COME = /^(WorkflowNotFound|NestedPlanNotFound|NestedPlanInvalid):/;
-/** What an odd story may ask the cluster for, and what this cluster does not have. */
+/** Errors from values that a mutated scenario reads from the cluster, which the in-memory cluster does not have. */
 const ASKS_THE_CLUSTER = /valueFrom|ValueNotFound/;
 
-/** A story that went otherwise than it has to. */
+/** Thrown when the outcome of a scenario violates a property. */
 export class Contradiction extends Error {
-  override readonly name = 'Contradiction';
+  override readonly name = 'PropertyViolation';
 }
 
 function judge(story: Story, told: readonly Told[], isLegal: boolean): void {
@@ -38,22 +38,22 @@ function judge(story: Story, told: readonly Told[], isLegal: boolean): void {
     };
     const { refusal } = act ?? {};
     if (isLegal && refusal !== undefined) {
-      if (refused === '') fail(`must be refused (${refusal.join(' or ')}) and was let in`);
+      if (refused === '') fail(`must be rejected (${refusal.join(' or ')}) but was admitted`);
       if (!refusal.some((text) => refused.includes(text))) {
-        fail(`must be refused because "${refusal.join('" or "')}", and was because: ${refused}`);
+        fail(`must be rejected with "${refusal.join('" or "')}", but was rejected with: ${refused}`);
       }
       continue;
     }
-    if (isLegal && refused !== '') fail(`is allowed by the data model and was refused: ${refused}`);
+    if (isLegal && refused !== '') fail(`is allowed by the data model but was rejected: ${refused}`);
     if (wrong === undefined) continue;
-    if (isLegal) fail(`is allowed by the data model and did not go well: ${wrong}`);
+    if (isLegal) fail(`is allowed by the data model but failed: ${wrong}`);
     if (kind === 'DRPlan' && MAY_STILL_COME.test(wrong)) continue;
     if (kind === 'DRPlanExecution' && ASKS_THE_CLUSTER.test(wrong)) continue;
-    fail(`was let in, and then found to be wrong: ${wrong}`);
+    fail(`was admitted but later found to be invalid: ${wrong}`);
   }
 }
 
-/** One story, and what became of it. Every third one is as the data model allows. */
+/** Runs a scenario and checks its outcomes. One third of the scenarios are valid, and the rest are mutated. */
 export function storyProperty(counts: Counts) {
   return fc.asyncProperty(fc.nat({ max: 2 }), fc.gen(), async (third, g) => {
     const dice = diceOf(g);
@@ -72,7 +72,6 @@ export function storyProperty(counts: Counts) {
   });
 }
 
-/** Nothing counted yet. */
 export const noCounts = (): Counts => ({
   stories: 0,
   objects: 0,

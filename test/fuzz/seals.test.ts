@@ -1,4 +1,4 @@
-/** Whatever somebody makes of sealed tasks: what is vouched for in the end is a task that was given. */
+/** However sealed tasks are tampered with, only tasks that were really issued pass verification. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { canonicalJson } from '../../api/core/json.js';
@@ -11,10 +11,11 @@ const CASES = 2000;
 const sealer = ownSealer();
 const stranger = ownSealer();
 
-/** What seals cover of a task: not its times and retries, nor what actions hand on to each other. */
+/** Returns the parts of a task that seals cover. Timeouts, retries and data passed between actions are not covered. */
 function coveredOf({ task, caller }: Asked): string {
   const { run, at, direction, name, type, body, forward, outputs, clusterId } = task;
-  // Each of a run's workflows may ask for what is to be done about its stage: hooks of a rollback go forward.
+  // Any of these workflows of the run may schedule a task of the stage, because rollback hooks run in the forward
+  // direction.
   const own = [run.workflowId, `${run.workflowId}/s${at.stage}`, `${run.workflowId}/r${at.stage}`];
   const step = run.operation === 'Revert' && { forward, outputs };
   return canonicalJson({
@@ -30,7 +31,10 @@ function coveredOf({ task, caller }: Asked): string {
   });
 }
 
-/** What an undo inside a run goes by, thing by thing; an undo that knows less looks for what carries the run's marks. */
+/**
+ * Lists the references that an undo within a run relies on. An undo with fewer references searches for objects marked
+ * with the run.
+ */
 function tracesOf({ task: { run, at, direction, forward } }: Asked): string[] {
   if (run.operation === 'Revert' || direction === 'forward') return [];
   const { created = [], jobRef, priorRef } = forward?.outputs ?? {};
@@ -40,7 +44,7 @@ function tracesOf({ task: { run, at, direction, forward } }: Asked): string[] {
   );
 }
 
-/** As a worker asks; what is not sent along it finds in the snapshots of these runs. */
+/** Verifies a task as a worker does. A body that is not inlined is read from the snapshots of `runs`. */
 async function isVouched({ task, caller }: Asked, runs: readonly Drawn[]): Promise<boolean> {
   if ((await checkTask(task, caller, sealer.verify)).kind !== 'vouched') return false;
   const { stage, workflow, action } = task.at;
@@ -52,7 +56,7 @@ async function isVouched({ task, caller }: Asked, runs: readonly Drawn[]): Promi
 
 type Leaf = { holder: Record<string, unknown>; key: string };
 
-/** All places of a value that hold something, also those that hold something whole. */
+/** Returns every property of a value at any depth, including those that hold objects. */
 function leavesOf(value: unknown): Leaf[] {
   if (typeof value !== 'object' || value === null) return [];
   const holder = value as Record<string, unknown>;
@@ -71,7 +75,7 @@ const change = fc.oneof(
 );
 
 it(
-  `[F17] ${CASES} forgeries of tasks: nothing is vouched for that was not given [S6.20]`,
+  `of ${CASES} forged tasks, only those equivalent to an issued task pass verification [S6.20]`,
   { timeout: 120_000 },
   async () => {
     const seen = { vouched: 0, refused: 0, given: 0 };
@@ -82,7 +86,7 @@ it(
         fc.nat(),
         fc.nat(),
         async ([one, other], changes, pick, from) => {
-          // What a stranger seals is worth nothing, whatever it says.
+          // Tasks sealed with a foreign key are never valid, whatever they contain.
           const strange = tasksOf(other, stranger);
           const given = [...tasksOf(one, sealer), ...tasksOf(other, sealer)];
           for (const asked of given) {
@@ -100,13 +104,13 @@ it(
             if (how.kind === 'set') holder[key] = how.to;
             else if (how.kind === 'drop') delete holder[key];
             else {
-              // Of another task, the same field.
+              // Copy the same field from another task.
               const [taken] = source.filter((candidate) => candidate.key === key).slice(how.leaf % 3);
               if (taken !== undefined) holder[key] = taken.holder[taken.key];
             }
           }
           const known = new Set(given.flatMap((asked) => [coveredOf(asked), coveredOf(withoutBody(asked))]));
-          // What cannot be read at all ends in an error, which is not vouched for either.
+          // An unreadable task throws, which also counts as a rejection.
           const vouched = await isVouched(forged, [one, other]).catch(() => false);
           seen[vouched ? 'vouched' : 'refused'] += 1;
           if (!vouched) return;
@@ -116,7 +120,7 @@ it(
       ),
       { numRuns: CASES, seed: 17 },
     );
-    // All of it happens often enough for this to say something.
+    // Every outcome must occur often enough for the test to be meaningful.
     expect(seen.refused).toBeGreaterThan(CASES / 2);
     expect(seen.vouched).toBeGreaterThan(CASES / 50);
   },

@@ -1,6 +1,6 @@
 /**
- * Runs with everything that is sealed in them, as the bridge seals it, and the tasks that their workflows make of it: for
- * properties of what is vouched for. Nothing of Temporal is needed.
+ * Generates runs sealed as the bridge seals them, and the tasks that their workflows derive from them, for property
+ * tests of task verification. Temporal is not needed.
  */
 import fc from 'fast-check';
 import type { ActionAddress, ActionBody, ActionInput, UndoStep } from '../../api/plan/snapshot/run.js';
@@ -13,7 +13,7 @@ import type { RunInput } from '../../workflows/plan/contract.js';
 import type { ActionTask } from '../../workflows/plan/contract-tasks.js';
 import { sealedCluster, sealedEffect } from '../../workflows/plan/sealed.js';
 
-/** A task and the workflow that asks for it. */
+/** A task and the workflow that schedules it. */
 export interface Asked {
   task: ActionTask;
   caller: string;
@@ -49,7 +49,7 @@ const forwardOf = fc.record({
   ),
 });
 
-/** One run: what it is to do, and what its actions have left behind. */
+/** A generated run: its actions and their recorded results. */
 export interface Drawn {
   uid: string;
   operation: 'Execute' | 'Revert';
@@ -73,7 +73,7 @@ const drawn: fc.Arbitrary<Drawn> = fc.record({
   ),
 });
 
-/** Every task of a run that is vouched for. */
+/** Returns every legitimate task of a run. */
 export function tasksOf(run: Drawn, sealer: Sealer): Asked[] {
   const workflowId = `dr/c/default/run/${run.uid}`;
   const input = sealInput(inputOf(run), workflowId, sealer);
@@ -196,7 +196,7 @@ function forwardTasks(
     caller: rollbackWorkflowId(workflowId, 0),
     task: { ...common(input, action, at), direction: 'undo', forward, seals: { ...seals, effects } },
   };
-  // Of a part nothing is known but where it was: its undo looks for what carries its marks.
+  // For a per-cluster part, only the position is known, so its undo searches for objects marked with the run.
   const undoneParts = parts.map(({ task }): Asked => ({
     caller: undone.caller,
     task: { ...task, direction: 'undo', forward: { name: action.name, phase: 'Failed' } },

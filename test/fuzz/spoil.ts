@@ -1,9 +1,9 @@
-/** Makes good stories bad, or odd: here and there a value, a member or an entry becomes another. */
+/** Mutates valid scenarios into invalid or unusual ones by changing a few values, fields or list entries. */
 import type { Dice } from './dice.js';
 import type { Story } from './model.js';
 
 const head = 'apiVersion: v1\nkind: ConfigMap\nmetadata: ';
-/** Values that someone, or some program, may write anywhere. */
+/** Unusual values that a user or tool might put in any field. */
 const ODD: readonly unknown[] = [
   null,
   '',
@@ -65,7 +65,7 @@ const ODD: readonly unknown[] = [
   'a: 1\na: 2',
   '[{"op": "eat"}]',
 ];
-/** Members that stand in some object of the kinds. */
+/** Field names that occur somewhere in the plan kinds. */
 const MEMBERS = [
   'name',
   'type',
@@ -95,7 +95,7 @@ const MEMBERS = [
   'totalTimeout',
   'unknown',
 ] as const;
-/** Whole actions of types that the data model does not have. */
+/** Complete actions of types that the scenario generator does not produce. */
 const ADDED: readonly unknown[] = [
   { name: 'ask', type: 'Approval', approval: { message: 'go on?' } },
   { name: 'pause', type: 'Wait', wait: { duration: '5s' } },
@@ -128,7 +128,7 @@ interface Place {
   key: string | number;
 }
 
-/** All places of a value, from the outside in. */
+/** Returns every position in a value, breadth first. */
 function placesOf(value: unknown): Place[] {
   const places: Place[] = [];
   const open: unknown[] = [value];
@@ -143,7 +143,7 @@ function placesOf(value: unknown): Place[] {
   return places;
 }
 
-/** A copy of the story with a few things changed. */
+/** Returns a copy of the scenario with one to three mutations. */
 export function spoil(dice: Dice, story: Story): Story {
   const copy = JSON.parse(JSON.stringify(story)) as Story;
   const objects = [...copy.workflows, ...copy.plans, ...copy.acts];
@@ -172,7 +172,7 @@ function change(dice: Dice, object: { spec: unknown }): void {
       else target[dice.one(MEMBERS)] = dice.one(ODD);
       return;
     case 4: {
-      // Something that stands elsewhere.
+      // Copy a value from elsewhere in the object.
       const other = dice.one(places);
       target[name] = structuredClone((other.parent as Record<string | number, unknown>)[other.key]);
       return;

@@ -72,7 +72,7 @@ describe('evaluateWhen', () => {
       true,
     ],
     ['(mode == "install" ? params.env : "x") == "prod"', true],
-  ])('without a mode comparisons on it are true: %s is %s [S1.18]', (expression, value) => {
+  ])('without a mode, comparisons with mode are true: %s is %s [S1.18]', (expression, value) => {
     expect(holds(expression)).toEqual({ value });
     expect(holds(expression, { mode: '' })).toEqual({ value });
   });
@@ -82,13 +82,13 @@ describe('evaluateWhen', () => {
     ['outputs.later.phase == "Succeeded"', 'No such key: later'],
     ['params.constructor == "x"', 'No such key: constructor'],
     ['params.__proto__ == "x"', 'No such key: __proto__'],
-    ['params.env', 'must give true or false'],
-    ['params.env > 3', 'is text unless the workflow declares it with type number'],
-  ])('%s ends with an error', (expression, message) => {
+    ['params.env', 'must be true or false'],
+    ['params.env > 3', 'is a string unless the workflow declares it with type number'],
+  ])('%s evaluates to an error', (expression, message) => {
     expect(holds(expression)).toEqual({ error: expect.stringContaining(message) as string });
   });
 
-  test('a regular expression that backtracks without end is stopped [SEC11]', () => {
+  test('a regular expression with catastrophic backtracking times out [SEC11]', () => {
     const result = evaluateWhen('params.v.matches("^(a+)+$")', {
       ...scope,
       params: { v: `${'a'.repeat(50)}!` },
@@ -104,25 +104,25 @@ describe('checkWhen', () => {
     ['{{ .params.a == "x"', 'is not closed'],
     ['{{ eq .params.a "x" }}', 'condition'],
     ['unknown == 1', 'Unknown variable: unknown'],
-    ['"text"', 'must give true or false'],
-    ['1 + 1', 'must give true or false'],
+    ['"text"', 'must be true or false'],
+    ['1 + 1', 'must be true or false'],
     ['mode == 1', 'no such overload'],
-    ['"{{ .params.a }}" == "x"', 'write the name without quotes'],
+    ['"{{ .params.a }}" == "x"', 'use the name without quotes'],
     ['[1].map(x, x).size() == 1', 'map is not allowed'],
     ['cel.bind(a, 1, a == 1)', 'bind is not allowed'],
     ['[""].exists(mode, mode == "a")', 'cannot be the variable'],
     [`${'"a" + '.repeat(40)}"a" == "b"`, '40 additions'],
     [`${'('.repeat(200)}true${')'.repeat(200)}`, 'condition'],
     [`${'true || '.repeat(600)}true`, 'characters'],
-    [`params.a == "${'x'.repeat(5000)}"`, 'allowed are 4096'],
-  ])('refuses %s [SEC11]', (expression, message) => {
+    [`params.a == "${'x'.repeat(5000)}"`, 'the limit is 4096'],
+  ])('rejects %s [SEC11]', (expression, message) => {
     const problems = checkWhen(expression);
     expect(problems).toMatchObject([{ severity: 'error', reason: 'InvalidWhen' }]);
     expect(problems[0]?.message).toContain(message);
     expect(evaluateWhen(expression, scope)).toEqual({ error: problems[0]?.message });
   });
 
-  test('no text makes it throw or hang', () => {
+  test('never throws or hangs on any input', () => {
     fc.assert(
       fc.property(
         fc.oneof(
@@ -162,7 +162,7 @@ describe('checkWhen', () => {
   });
 });
 
-test('whenReferences tells what is read', () => {
+test('whenReferences lists what a condition reads', () => {
   const references = whenReferences(
     '{{ .params.a-b == "x" && .outputs.s-1.phase == "y" }} && has(params.c) && params.c == params["d"] && "e" in params && phases.p == "z"',
   );
