@@ -1,6 +1,6 @@
 /**
- * An API server in memory, for one kind of object: as much of it as decides what a write leaves behind. Maps merge, lists
- * are one value, fields have managers, and the server fills in, drops and hands out things of its own.
+ * An in-memory API server for one kind of object. It models only what determines the result of a write: maps merge,
+ * lists are atomic, fields have managers, and the server defaults, prunes and allocates fields.
  */
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -11,11 +11,11 @@ import { keyOf } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject, ManagedFields, ObjectKey } from '../../../kube/object.js';
 
-/** Kind of the objects that actions change. */
+/** The kind that the actions modify. */
 export const THING = { apiVersion: 'test.example/v1', kind: 'Thing' } as const;
 
 type Json = Record<string, unknown>;
-/** A field, as the JSON of its path. */
+/** A field path, encoded as JSON. */
 type Path = string;
 
 interface Entry {
@@ -29,17 +29,17 @@ interface Stored {
   entries: Entry[];
 }
 
-/** A server with what can be asked of it besides. */
+/** A client for the in-memory server, and a hook to observe writes. */
 export interface MemoryApi {
   kube: KubeClient;
-  /** Called with every write of a thing. */
+  /** Called on every write of a Thing. */
   onWrite?: (write: { manager: string; fieldValidation: string | undefined }) => void;
 }
 
 const failure = (code: number, reason: string, message: string): KubeError =>
   new KubeError(message, { code, reason });
 
-/** An empty server. */
+/** Creates an empty server. */
 export function createMemoryApi(): MemoryApi {
   const store = new Map<string, Stored>();
   let version = 0;
@@ -47,7 +47,7 @@ export function createMemoryApi(): MemoryApi {
   const id = ({ kind, namespace = '', name }: ObjectKey): string => `${kind}/${namespace}/${name}`;
   const api: MemoryApi = { kube: undefined as unknown as KubeClient };
 
-  /** What the server makes of an object by itself. */
+  /** Applies server-side defaulting, pruning and allocation. */
   function completed(object: KubeObject, old: KubeObject | undefined): KubeObject {
     const next = structuredClone(object);
     const { metadata } = next;
@@ -60,7 +60,8 @@ export function createMemoryApi(): MemoryApi {
     spec.replicas ??= 1;
     spec.type ??= 'Local';
     const before = isObject(old?.spec) ? old.spec : {};
-    // As with a Service: what it was given goes with the type that needs it, and comes anew with it.
+    // Like a Service's cluster IP, the address is released when the type no longer needs it, and is allocated again
+    // when it does.
     if (spec.type === 'External') {
       if (spec.address !== undefined && spec.address !== before.address) {
         throw failure(422, 'Invalid', `Thing "${metadata.name}" is invalid: spec.address: may not be set`);
@@ -89,7 +90,7 @@ export function createMemoryApi(): MemoryApi {
     return structuredClone(next);
   }
 
-  /** Any write but an apply. */
+  /** Handles any write other than an apply. */
   function update(key: ObjectKey, next: KubeObject, old: Stored | undefined, manager: string): KubeObject {
     const whole = completed(next, old?.object);
     const [was, is] = [leavesOf(old?.object), leavesOf(whole)];
@@ -187,7 +188,7 @@ export function createMemoryApi(): MemoryApi {
       };
       return Promise.resolve(page as never);
     },
-    // Nothing changes by itself.
+    // Objects never change on their own, so the watch emits nothing.
     async *watch(_type, { signal }) {
       yield* [];
       if (signal?.aborted === true) return;
@@ -195,14 +196,14 @@ export function createMemoryApi(): MemoryApi {
         signal?.addEventListener('abort', () => resolve(), { once: true }),
       );
     },
-    // oxlint-disable-next-line typescript/require-await -- what is thrown must be a rejection
+    // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
     async create(object, options) {
       const key = keyOf(object);
       const manager = told(key, options);
       if (store.has(id(key))) throw failure(409, 'AlreadyExists', `${key.kind} "${key.name}" already exists`);
       return update(key, { ...object, metadata: { ...object.metadata } }, undefined, manager) as never;
     },
-    // oxlint-disable-next-line typescript/require-await -- likewise
+    // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
     async replace(object, options) {
       const key = keyOf(object);
       const manager = told(key, options);
@@ -210,7 +211,7 @@ export function createMemoryApi(): MemoryApi {
       checkPins(object, old);
       return update(key, object, old, manager) as never;
     },
-    // oxlint-disable-next-line typescript/require-await -- likewise
+    // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
     async patch(key, patch, options) {
       const manager = told(key, options);
       if (options.kind === 'apply') {
@@ -229,7 +230,7 @@ export function createMemoryApi(): MemoryApi {
       checkPins(patch as Json, old);
       return update(key, mergePatch(old.object, patch) as KubeObject, old, manager) as never;
     },
-    // oxlint-disable-next-line typescript/require-await -- likewise
+    // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
     async delete(key, options) {
       const old = store.get(id(key));
       if (old === undefined) return false;
@@ -240,17 +241,17 @@ export function createMemoryApi(): MemoryApi {
   api.kube = new Proxy(verbs as KubeClient, {
     get(target, verb): unknown {
       if (verb in target) return Reflect.get(target, verb);
-      throw new Error(`the server in memory has no ${String(verb)}`);
+      throw new Error(`the in-memory server does not implement ${String(verb)}`);
     },
   });
   return api;
 }
 
 const SERVER = new Set(['name', 'namespace', 'uid', 'resourceVersion', 'managedFields']);
-/** One value to the server, whatever is in it. */
+/** Fields that the server treats as a single value, whatever they contain. */
 const ATOMIC: ReadonlySet<Path> = new Set([JSON.stringify(['spec', 'open'])]);
 
-/** The fields of an object that have managers, with their values. */
+/** Returns the managed fields of an object, with their values. */
 function leavesOf(object: KubeObject | undefined): Map<Path, unknown> {
   const leaves = new Map<Path, unknown>();
   const walk = (value: unknown, path: string[]): void => {
@@ -288,12 +289,12 @@ function put(object: KubeObject, path: string[], value: unknown): void {
     at = at[key] as Json;
   }
   const last = path.at(-1) ?? '';
-  // An empty map that is applied takes nothing out of one that is there.
+  // Applying an empty map does not clear an existing map.
   if (isObject(value) && Object.keys(value).length === 0 && isObject(at[last])) return;
   at[last] = structuredClone(value);
 }
 
-/** Removes a field, and the maps that become empty by it. */
+/** Removes a field, and any maps that become empty as a result. */
 function take(object: Json, path: string[]): void {
   const [key = '', ...rest] = path;
   if (!Object.hasOwn(object, key)) return;

@@ -1,4 +1,4 @@
-/** Several actions on one object, and their undo in the opposite order. */
+/** Runs several actions on one object, and undoes them in reverse order. */
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { createKubernetesResourceHandler } from '../../../activities/plan/actions/objects/kubernetes-resource.js';
@@ -11,39 +11,39 @@ import type { Dice } from '../dice.js';
 import { diceOf } from '../dice.js';
 import { createMemoryApi, THING } from './memory-api.js';
 
-/** What one action does. */
+/** One action of a scenario. */
 export interface Act {
-  /** Those of one name write under one field manager. */
+  /** Actions with the same name share a field manager. */
   name: string;
   operation: 'Create' | 'Apply' | 'Patch' | 'Replace' | 'Delete';
-  /** Without identity. */
+  /** The object without its apiVersion, kind, name and namespace. */
   body: Body;
   patchType?: 'strategic';
-  /** Its answer is lost, and it is settled by what is there. */
+  /** Whether the action's result is lost, so that it must be settled from the live object. */
   lost: boolean;
 }
 
-/** What is written of an object. */
+/** The fields to write. */
 export interface Body {
   metadata?: Record<string, unknown>;
   [field: string]: unknown;
 }
 
-/** What there is at first, and what is done with it. */
+/** An initial object and the actions to run on it. */
 export interface Story {
-  /** Undefined: nothing is there. */
+  /** Undefined if the object does not exist at first. */
   initial: Body | undefined;
-  /** How it came to be: by a person, or by an apply of a release without managers of actions' own. */
+  /** The creator of the initial object: a user, or an apply by a release that had no per-action field managers. */
   by: 'kubectl' | 'drover';
   acts: Act[];
 }
 
-/** How bodies are made. */
+/** Describes how to generate bodies for a kind. */
 export interface Kind {
   identity: { apiVersion: string; kind: string };
-  /** Fields besides labels and annotations; with `clear`, some are taken away by null. */
+  /** Generates the fields other than labels and annotations. With `clear`, some are set to null to remove them. */
   fields: (dice: Dice, clear: boolean) => Record<string, unknown>;
-  /** Whether it knows strategic merge patches. */
+  /** Whether the kind supports strategic merge patches. */
   isBuiltIn?: true;
 }
 
@@ -67,14 +67,14 @@ function bodyOf(dice: Dice, kind: Kind, clear = false): Body {
   };
 }
 
-/** Data as in a ConfigMap. */
+/** Generates a ConfigMap-style `data` field. */
 export const dataOf = (dice: Dice, clear: boolean): Record<string, unknown> =>
   dice.some<Record<string, unknown>>(40, {
     data: () => (clear && dice.chance(10) ? null : textMap(dice, clear)),
   });
 
 const SCALARS = [0, 1, 'x', true, null] as const;
-/** Whatever a kind may hold that lets its authors write what they want, nulls and empty maps among it. */
+/** Generates the content of a free-form field, including nulls and empty maps. */
 const open = (dice: Dice, depth = 2): unknown => {
   if (depth === 0 || dice.chance(40)) return dice.one(SCALARS);
   return dice.chance(30)
@@ -85,7 +85,7 @@ const open = (dice: Dice, depth = 2): unknown => {
       });
 };
 
-/** The kind of the server in memory: things that the server fills in, and things that it drops. */
+/** The in-memory server's kind, which has fields that the server defaults and prunes. */
 export const THINGS: Kind = {
   identity: THING,
   fields: (dice, clear) => ({
@@ -103,7 +103,7 @@ export const THINGS: Kind = {
   }),
 };
 
-/** A story. */
+/** Generates a scenario of at most `maxActions` actions. */
 export function storyOf(dice: Dice, kind: Kind, longest: number): Story {
   return {
     initial: dice.chance(15) ? undefined : bodyOf(dice, kind),
@@ -131,7 +131,7 @@ export function storyOf(dice: Dice, kind: Kind, longest: number): Story {
   };
 }
 
-/** An object as people have written it, with what the server has made of that. */
+/** Returns an object without its status, identity and server-maintained metadata. */
 export const essence = (object: KubeObject | undefined): unknown => {
   if (object === undefined) return undefined;
   const { status: _, metadata, ...rest } = object;
@@ -142,7 +142,7 @@ export const essence = (object: KubeObject | undefined): unknown => {
   return { ...rest, metadata: more };
 };
 
-/** Tells a story, and undoes it. */
+/** Runs the actions of a scenario, then undoes them. */
 export async function tell(
   { initial, by, acts }: Story,
   {
@@ -155,9 +155,9 @@ export async function tell(
     bench: Bench;
     kind: Kind;
     name: string;
-    /** Called after each step, forward or back. */
+    /** Called after each forward or undo step. */
     after?: () => Promise<void>;
-    /** Called with what an action has found and left. */
+    /** Called with the object before and after each action. */
     look?: (act: Act, found: KubeObject | undefined, left: KubeObject | undefined) => void;
   },
 ): Promise<{ before: unknown; left: unknown; results: AttemptResult[] }> {
@@ -206,24 +206,24 @@ export async function tell(
   return { before, left: essence(await kube.get(key)), results };
 }
 
-/** What went wrong with a story, as text; undefined when all is as it was. */
+/** Describes what went wrong in a scenario. Returns undefined if the object was restored. */
 export function faultOf({ before, left, results }: Awaited<ReturnType<typeof tell>>): string | undefined {
   const stopped = results.find(({ kind }) => kind === 'retry' || kind === 'interrupted');
-  if (stopped !== undefined) return `ended without an end: ${JSON.stringify(stopped)}`;
+  if (stopped !== undefined) return `a step did not finish: ${JSON.stringify(stopped)}`;
   const refused = results.filter(({ kind }) => kind === 'failed').filter((one) => !isExpected(one));
   if (refused.length > 0) return `failed: ${JSON.stringify(refused)}`;
   return isDeepStrictEqual(before, left)
     ? undefined
-    : `was ${JSON.stringify(before)}\nis ${JSON.stringify(left)}`;
+    : `before: ${JSON.stringify(before)}\nafter: ${JSON.stringify(left)}`;
 }
 
-/** Creates of what is there, patches of what is not, and what the kind does not allow. */
+/** Expected failures: creating an existing object, patching a missing one, or a write that the kind does not allow. */
 const isExpected = (result: AttemptResult): boolean =>
   result.kind === 'failed' &&
   ['AlreadyExists', 'NotFound', 'Invalid'].includes(result.reason) &&
   result.effect === 'None';
 
-/** A server in memory, and the execution that all is done by. */
+/** Creates an in-memory server and the execution that runs all actions. */
 export function memoryBench(): { bench: Bench; api: ReturnType<typeof createMemoryApi> } {
   const api = createMemoryApi();
   const uid = '0dd0c0de-0000-4000-8000-000000000000';
@@ -246,7 +246,7 @@ export function memoryBench(): { bench: Bench; api: ReturnType<typeof createMemo
   return { bench, api };
 }
 
-/** Fields that somebody other than the action owned, and that are not there any more. */
+/** Returns the fields that other managers owned and that no longer exist. */
 function takenFromOthers(
   name: string,
   found: KubeObject | undefined,
@@ -274,7 +274,7 @@ const isThere = (object: unknown, path: readonly string[]): boolean =>
     object,
   ) !== undefined;
 
-/** That a story in memory ends where it began, and that its writes are as they have to be. */
+/** Property: undo restores the initial object, and every write uses the right field manager and validation mode. */
 export const undoProperty = (counts: { stories: number; steps: number }) =>
   fc.asyncProperty(fc.gen(), async (g) => {
     const story = storyOf(diceOf(g), THINGS, 5);
@@ -292,11 +292,11 @@ export const undoProperty = (counts: { stories: number; steps: number }) =>
       look({ name, operation, body }, found, left) {
         if (operation !== 'Apply') return;
         const taken = takenFromOthers(name, found, left)
-          // What the server drops with a type is taken by nobody.
+          // The server, not the action, removes the address when the type changes.
           .filter((path) => path !== 'spec.address')
-          // A map may be applied where another kind of value was.
+          // An applied map may replace a value of another type.
           .filter((path) => !path.startsWith('spec.open') || !JSON.stringify(body).includes('open'));
-        if (taken.length > 0) wrong.push(`${name} has taken away ${taken.join(', ')}`);
+        if (taken.length > 0) wrong.push(`${name} removed ${taken.join(', ')}`);
       },
     });
     counts.stories += 1;
@@ -305,13 +305,13 @@ export const undoProperty = (counts: { stories: number; steps: number }) =>
     if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(story)}`);
   });
 
-/** That what others write in the meantime is kept, and all else is as it was: fields that no action names. */
+/** Property: undo keeps concurrent writes to fields that no action sets, and restores everything else. */
 export const companyProperty = fc.asyncProperty(fc.gen(), async (g) => {
   const dice = diceOf(g);
   const kind: Kind = { ...THINGS, fields: dataOf };
   const drawn = storyOf(dice, kind, 5);
   const acts = drawn.acts.filter(({ operation }) => operation === 'Apply' || operation === 'Patch');
-  // A map that is taken away as a whole is taken away with what others have put into it.
+  // Removing a whole map would also remove the entries that other writers added.
   const story = { ...drawn, initial: drawn.initial ?? {}, acts: acts.map(withoutNullMaps) };
   const { bench } = memoryBench();
   const { kube, namespace } = bench;
@@ -332,7 +332,7 @@ export const companyProperty = fc.asyncProperty(fc.gen(), async (g) => {
       await kube.patch(key, patch, { kind: 'merge', fieldManager: 'others' });
     },
   });
-  // An empty map is none to the server.
+  // The server treats an empty map as absent.
   const expected = pruned(mergePatch(told.before, theirs));
   const fault = faultOf({ ...told, before: expected, left: pruned(told.left) });
   if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(story)}`);

@@ -1,4 +1,4 @@
-/** Whatever several actions do to one object, their undo gives back what there was. */
+/** Undoing any sequence of actions on one object restores its original state. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { createKubernetesResourceHandler } from '../../../activities/plan/actions/objects/kubernetes-resource.js';
@@ -9,18 +9,18 @@ import { companyProperty, memoryBench, undoProperty } from './story.js';
 const CASES = 800;
 const BUSY = { timeout: 600_000 };
 
-it(`[F6] ${CASES} sequences of actions on one object are undone to the last byte [S3.17]`, BUSY, async () => {
+it(`undo restores an object exactly after each of ${CASES} action sequences [S3.17]`, BUSY, async () => {
   const counts = { stories: 0, steps: 0 };
   await fc.assert(undoProperty(counts), { numRuns: CASES, seed: 6 });
   expect(counts.steps).toBeGreaterThan(CASES * 4);
 });
 
-it('[F6] what others write in the meantime is kept', BUSY, async () => {
+it('undo keeps concurrent writes by other managers', BUSY, async () => {
   const checked = fc.assert(companyProperty, { numRuns: 300, seed: 6 });
   await expect(checked).resolves.toBeUndefined();
 });
 
-it('[F5] after 300 runs, all of them undone, an object has one entry an action [S3.46]', BUSY, async () => {
+it('an object has one managedFields entry per action after 300 undone runs [S3.46]', BUSY, async () => {
   const { bench } = memoryBench();
   const { kube, namespace } = bench;
   const key = { ...THING, name: 'thing', namespace };
