@@ -11,9 +11,9 @@ export type Ending =
   | { phase: 'Succeeded' }
   | {
       phase: 'Failed' | 'Cancelled';
-      /** Whether an action has gone well before. */
+      /** Whether an action succeeded before the run ended. */
       done: boolean;
-      /** What the action that broke has left behind. */
+      /** The effect of the action that failed. */
       broken: 'None' | 'Unknown' | 'Done';
     };
 
