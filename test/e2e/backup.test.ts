@@ -195,7 +195,7 @@ describe('a backup', () => {
   it('says whether it has Secrets, and what comes of it without, and replaces no file', async () => {
     const undecided = await drover('backup', `${file}.2`);
     expect(undecided.code).toBe(64);
-    expect(undecided.err).toContain('say whether Secrets belong into the archive');
+    expect(undecided.err).toContain("specify whether to include Secrets in the archive");
     const without = await drover('backup', `${file}.2`, '--without-secrets');
     expect(without.err).toContain('WITHOUT SECRETS');
     expect(without.code).toBe(0);

@@ -15,6 +15,6 @@ describe('parameters of the command line', () => {
   });
 
   it('refuses a name given twice', () => {
-    expect(() => parseParams(['a=1', 'a=2'])).toThrow('parameter "a" is given twice');
+    expect(() => parseParams(['a=1', 'a=2'])).toThrow("parameter \"a\" is specified twice");
   });
 });

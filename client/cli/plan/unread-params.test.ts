@@ -36,9 +36,9 @@ describe('parameters that nothing reads', () => {
   });
 
   it('are named, with the one that may be meant, beginnings of others too [F24] [S2.5]', () => {
-    expect(warnings('targe')).toEqual(['nothing reads parameter "targe"; did you mean "target"?']);
-    expect(warnings('regoin')).toEqual(['nothing reads parameter "regoin"; did you mean "region"?']);
+    expect(warnings('targe')).toEqual(["parameter \"targe\" is not used; did you mean \"target\"?"]);
+    expect(warnings('regoin')).toEqual(["parameter \"regoin\" is not used; did you mean \"region\"?"]);
     expect(warnings('site')[0]).toMatch(/^nothing reads parameter "site"/);
-    expect(warnings('zzzzzz')).toEqual(['nothing reads parameter "zzzzzz"']);
+    expect(warnings('zzzzzz')).toEqual(["parameter \"zzzzzz\" is not used"]);
   });
 });

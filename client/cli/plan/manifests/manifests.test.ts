@@ -238,7 +238,7 @@ spec:
       spec: { namespaces: ['*-shop'], hosts: ['https://gslb.example.com'] },
     });
     expect(check(text).problems.map(({ path, message }) => `${path} ${message}`)).toEqual([
-      'spec.namespaces[0] is "*-shop"; must be the name of a namespace, such as shop, or its beginning and *, such as shop-*',
+      "spec.namespaces[0] is \"*-shop\"; must be a namespace name, such as shop, or a prefix followed by *, such as shop-*",
       'spec.hosts[0] is "https://gslb.example.com"; must be a host such as gslb.example.com, *.example.com, 10.1.2.3 or gslb.example.com:8443',
     ]);
   });
@@ -253,7 +253,7 @@ spec:
         line: 2,
         column: 1,
         reason: 'UnknownKind',
-        message: 'kind "DRWorkFlow" is none of dr.bkbcs.tencent.com; did you mean DRWorkflow?',
+        message: "kind \"DRWorkFlow\" does not exist in dr.bkbcs.tencent.com; did you mean DRWorkflow?",
       },
     ]);
   });
@@ -470,8 +470,8 @@ describe('kinds without rules of their own', () => {
       'error InvalidField spec.colour: is "blue"; allowed are red, green',
       'error InvalidField spec.watts: is "5"; must be a number',
       'error InvalidField spec.label: is "A"; must match /^[a-z]+$/',
-      'error InvalidField spec.bulbs[0].socket: is missing; must be text',
-      'warning UnknownField spec.bulbs[0].sockett: is no field of this object: kubectl refuses it, and other clients drop it; did you mean socket?',
+      "error InvalidField spec.bulbs[0].socket: is missing; must be a string",
+      "warning UnknownField spec.bulbs[0].sockett: is an unknown field: kubectl rejects it, and other clients drop it; did you mean socket?",
     ]);
     expect(found(text({ colour: 'red', tags: { a: { notes: 'x' } } }))).toEqual([
       expect.stringContaining('warning UnknownField spec.tags.a.notes'),
@@ -497,7 +497,7 @@ describe('kinds without rules of their own', () => {
         kinds,
       );
     expect(ofGroup('toy.drover.dev/v1', 'DRPlan').faults[0]?.message).toBe(
-      'kind "DRPlan" is none of toy.drover.dev; it has Lamp',
+      "kind \"DRPlan\" does not exist in toy.drover.dev; it has Lamp",
     );
     expect(ofGroup('dr.bkbcs.tencent.com/v1alpha1', 'Lamp').faults).toHaveLength(1);
     expect([...ofGroup('lights.example.com/v1', 'Lamp').others]).toEqual([['Lamp', 1]]);

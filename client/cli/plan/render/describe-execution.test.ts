@@ -107,7 +107,7 @@ describe('what to do next', () => {
         { style, now: 0, say: (command) => command },
       ).join('\n');
     };
-    expect(after('StageFailed')).toContain('go on undoing once the cause is mended: revert run-0');
+    expect(after('StageFailed')).toContain("to resume the revert after fixing the cause: revert run-0");
     expect(after('NothingToUndo')).not.toContain('go on undoing');
   });
 });

@@ -21,7 +21,7 @@ it('says for whom a policy is, and what it lets plans do', () => {
   ).map((line) => line.replaceAll(/ +/g, ' ').trim());
   expect(lines).toContain('Policy: shops');
   expect(lines).toContain('For plans in: shop-*');
-  expect(lines).toContain('Accounts: any that author and requester may use');
+  expect(lines).toContain("Accounts: any that the author and the requester may use");
   expect(lines).toContain('Hosts: gslb.example.com');
   expect(lines).toContain('Allows: RBAC');
   expect(lines).toContain('Patch with ConfigMap, Deployment of core, apps');

@@ -16,7 +16,7 @@ describe('stages that could run together', () => {
 
   it('come with what the plan makes of it', () => {
     expect(describeWaves(graph, 1)).toBe(
-      'a + b; c + d (maxConcurrentStages is 1, so they run one after the other)',
+      "a + b; c + d (maxConcurrentStages is 1, so they run one at a time)",
     );
     expect(describeWaves(graph, 3)).toBe('a + b; c + d (at most 3 at once)');
   });

@@ -78,7 +78,7 @@ describe('an upgrade', () => {
       notes({ definitions: [{ kind: 'DRPlan', state: 'newer', lacks: [], beyond: ['spec.b'] }] }),
     ).toContain('leave the definitions as they are');
     expect(notes({ programs: [running('0.1.0'), running('0.1.4', 'bridge')] })).toContain(
-      'several versions run beside each other: 0.1.0, 0.1.4',
+      "multiple versions are running: 0.1.0, 0.1.4",
     );
     expect(notes({ programs: [running('0.1.0')] })).toContain('no bridge has asked Temporal');
     expect(notes({ runs: [run('a', { failing: 'nondeterminism' })] })).toContain(

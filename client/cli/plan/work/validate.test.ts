@@ -109,7 +109,7 @@ it('says when there is nothing to check', async () => {
   expect(code).toBe(1);
   expect(notes).toEqual([
     'left out: 1 ConfigMap',
-    'there is no workflow, plan or execution in what was given',
+    "no workflows, plans or executions found in the input",
   ]);
 });
 
