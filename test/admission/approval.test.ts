@@ -53,10 +53,10 @@ async function waiting(approval: Partial<ApprovalAction>): Promise<DRPlanExecuti
 it('counts verified, distinct persons other than who asked, and goes on [S3.57]', async () => {
   const execution = await waiting({ quorum: 2, approvers: { users: ['alice', 'bob'], groups: ['ops'] } });
   expect(actionOf(await stack.get(execution))?.message).toBe(
-    `waits for approval (0/2): run ${execution.metadata.name}?`,
+    `waiting for approval (0/2): run ${execution.metadata.name}?`,
   );
   await expect(annotate(execution, 'alice', { [approve]: 'true' })).rejects.toThrow(
-    'alice asked for this execution and may not approve it',
+    "alice requested this execution and cannot approve it",
   );
   await expect(annotate(execution, 'mallory', { [approve]: 'true' })).rejects.toThrow(
     'not among the approvers',
@@ -73,7 +73,7 @@ it('counts verified, distinct persons other than who asked, and goes on [S3.57]'
   const halfway = await stack.until(execution, (now) => actionOf(now)?.message?.includes('(1/2)') === true);
   expect(actionOf(halfway)?.phase).toBe('Running');
   await expect(annotate(execution, 'bob', { [approve]: 'again' })).rejects.toThrow(
-    'bob has answered already',
+    "bob has already answered",
   );
   await annotate(execution, 'carol', { [approve]: 'true' }, ['ops']);
   const ended = await stack.ended(execution);
@@ -90,7 +90,7 @@ it('counts verified, distinct persons other than who asked, and goes on [S3.57]'
       },
     },
   });
-  await expect(annotate(execution, 'bob', { [approve]: 'true' })).rejects.toThrow('waits for an approval');
+  await expect(annotate(execution, 'bob', { [approve]: 'true' })).rejects.toThrow("waiting for approval");
 
   const revert = await stack.ended(await stack.revert(ended));
   expect(revert.status).toMatchObject({ phase: 'Succeeded' });

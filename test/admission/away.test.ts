@@ -41,7 +41,7 @@ it('creates are refused, all else passes, and up heals [S5.56]', async () => {
 
   // What an uninstall goes by: its claim to the cluster id is left out of account.
   const serving = (): Promise<string | undefined> => findServingBridge(stack.kube, { claimLivesMs: 0 });
-  expect(await serving()).toBe('a bridge answers for the webhooks');
+  expect(await serving()).toBe("a bridge is serving the admission webhooks");
   await kill('bridge');
   expect(await serving()).toBeUndefined();
   expect(await drover('doctor', '--kubeconfig', servers.kubeconfig)).toMatchObject({

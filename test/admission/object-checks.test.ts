@@ -87,9 +87,9 @@ describe('admission', () => {
       'spec.actions[2].resource.manifest',
     ]);
     for (const text of [
-      'dta is no field of ConfigMap (v1); did you mean data?',
+      "dta is not a field of ConfigMap (v1); did you mean data?",
       'datas is no field',
-      'spec.replica is no field of Deployment (apps/v1); did you mean replicas?',
+      "spec.replica is not a field of Deployment (apps/v1); did you mean replicas?",
       'spec.template.spec.containers[0].imag is no field',
     ]) {
       expect(asked.message).toContain(text);
@@ -293,7 +293,7 @@ describe('preflight', () => {
     const polite = act('two', 'Apply', configMap(name, { data: { a: '2', b: '1' } }), { force: false });
     const found = await tried(planOf('rivals'), [one, polite, { ...one, name: 'three' }]);
     expect(found.two).toContain(
-      `problem Conflict: ConfigMap ${unreviewed.namespace}/${name} would not be applied: action "one" before it sets data.a, and force is false`,
+      `problem Conflict: ConfigMap ${unreviewed.namespace}/${name} would not be applied: action "one" sets data.a earlier, and force is false`,
     );
     expect(found.three?.join()).toContain('what action "two" before it sets is taken over: data.a');
   });
@@ -355,7 +355,7 @@ describe('preflight', () => {
     ]);
     expect(found.cr).toEqual([
       'untried NotTried: Widget ' +
-        `${unreviewed.namespace}/w is of a kind that action "crd" defines before it`,
+        `${unreviewed.namespace}/w is of a kind that action "crd" defines earlier`,
     ]);
     expect(found.both?.at(-1)).toBe(
       `untried NotTried: Widget ${unreviewed.namespace}/w: its kind is defined by the same manifest`,

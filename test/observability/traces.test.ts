@@ -257,7 +257,7 @@ describe('profiles', () => {
     const odd = await ask('worker', '/drover/profiles/cpu?seconds=soon', token);
     expect([odd.status, await odd.text()]).toEqual([
       400,
-      'seconds="soon": expected a whole number from 1 to 300\n',
+      "seconds=\"soon\": expected an integer from 1 to 300\n",
     ]);
     expect(await (await ask('worker', '/drover/profiles/cpu?seconds=1&thread=x', token)).text()).toMatch(
       /^thread="x": expected one of main, thread-/,

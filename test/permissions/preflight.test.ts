@@ -149,8 +149,8 @@ it('says of every action how it would go, and leaves everything as it was [S3.48
   const ns = stack.namespace;
   expect(found).toEqual({
     create: `ok Accepted: ConfigMap ${ns}/new would be created`,
-    'patch-new': `untried NotTried: ConfigMap ${ns}/new needs what action "create" makes before it`,
-    'take-over': `warning TakesOver: ConfigMap ${ns}/owned would be changed, and taken over from others: "gardener" owns data.color`,
+    'patch-new': `untried NotTried: ConfigMap ${ns}/new depends on an object that action "create" creates earlier`,
+    'take-over': `warning TakesOver: ConfigMap ${ns}/owned would be changed, taking ownership from other managers: "gardener" owns data.color`,
     yield: expect.stringMatching(/^problem Conflict: .*"gardener" owns data\.color, and force is false$/),
     delete: `ok Accepted: ConfigMap ${ns}/owned would be deleted`,
     replace: `ok Accepted: ConfigMap ${ns}/owned would be replaced`,

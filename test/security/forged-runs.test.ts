@@ -406,7 +406,7 @@ describe('[F17] [SEC15] an approval', () => {
     );
     expect(actionAt(told, 0, 0, 0)).toMatchObject({
       phase: 'Running',
-      message: expect.stringContaining('the bridge has not sent this answer'),
+      message: expect.stringContaining("this answer was not sent by the bridge"),
     });
     await handle.signal('cancel');
     expect((await stack.ended(execution)).status).toMatchObject({ phase: 'Cancelled' });
