@@ -156,7 +156,7 @@ export async function createAll(
     whenEnded: (count) =>
       within(
         600_000 + load.length * 1000,
-        () => `${load.length - ended.size} of ${load.length} executions have not ended`,
+        () => `${load.length - ended.size} of ${load.length} executions have not finished`,
         new Promise<void>((resolve) => {
           if (ended.size >= count) resolve();
           else waiting.add({ count, resolve });

@@ -233,8 +233,8 @@ describe('a restore', () => {
     const restored = await droverIn(dataDir, 'restore', archive, '--create-namespaces', '--yes');
     expect(restored, restored.err).toMatchObject({ code: 0 });
     const id = clusterId(await readClusterUid(stack.kube));
-    expect(restored.out).toContain(`was Running at the backup: ${stack.namespace}/`);
-    expect(restored.out).toMatch(new RegExp(`open in Temporal, of cluster ${id}: .*${old}`));
+    expect(restored.out).toContain(`was Running at backup time: ${stack.namespace}/`);
+    expect(restored.out).toMatch(new RegExp(`open Temporal runs of cluster ${id}: .*${old}`));
     await giveSecret(kube);
     await plane(dataDir, { temporal: servers.temporal, programs: true });
     await expectOver(kube);

@@ -124,7 +124,7 @@ planNamespaces: [{ name: Shop, serviceAccounts: [shop_dr], operators: [{ kind: G
       '- tracing.endpoint is "collector:4318": write a URL, such as http://collector.observability:4318, or leave it empty',
       '- tracing.headersSecret is "Not_A_Name": write a name of Kubernetes',
       '- temporal.address is "https://temporal.example.com": write HOST:PORT without a scheme',
-      '- temporal.namespace is "x": write a namespace of Temporal',
+      "- temporal.Temporal namespace is \"x\": write a namespace",
       '- temporal.ui is "https://temporal.example.com/ui": write HOST:PORT without a scheme',
       '- temporal.tls.caSecret is "Not_A_Name": write a name of Kubernetes',
       '- egress.allow[0] is "https://example.com/path": write one host',
