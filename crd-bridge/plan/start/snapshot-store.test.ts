@@ -19,8 +19,8 @@ interface Revision extends KubeObject {
 }
 
 /**
- * What a server does about one name. `data` cannot be changed, and in whichever order it is stored: only a merge patch
- * leaves its bytes alone.
+ * A fake API server for ControllerRevisions. `data` is immutable and may be stored in any key order, so only a merge
+ * patch leaves its bytes unchanged.
  */
 function server(options: { removedAfterRefusal?: boolean } = {}) {
   const stored = new Map<string, Revision>();
@@ -92,7 +92,7 @@ const only = <T>(values: Iterable<T>): T => {
   return first;
 };
 
-it('[F1] costs one write at first, and the next run only says that it is used [S5.18] [S5.19]', async () => {
+it('is created by the first run, and later runs only update its last-used time [S5.18] [S5.19]', async () => {
   const { write, stored, writes } = server();
   await write();
   expect(writes).toEqual(['create ok']);
@@ -109,7 +109,7 @@ it('[F1] costs one write at first, and the next run only says that it is used [S
   });
 });
 
-it('[F1] takes the owners off one that an earlier release has stored, in whichever order [S6.15]', async () => {
+it('removes the owner references of a snapshot from an earlier release, whatever its key order [S6.15]', async () => {
   const { write, read, stored, put } = server();
   const ref = await write();
   const { data, ...rest } = only(stored.values());
@@ -125,8 +125,8 @@ it('[F1] takes the owners off one that an earlier release has stored, in whichev
 
 it.each<[string, { metadata?: Partial<Revision['metadata']>; data?: unknown }]>([
   ['cannot be patched', { metadata: { labels: { spoiled: 'true' } } }],
-  ['holds something else', { data: { encoding: 'json', snapshot: {} } }],
-])('[F1] is written anew where what is there %s', async (_, spoilt) => {
+  ['has different content', { data: { encoding: 'json', snapshot: {} } }],
+])('is recreated if the stored snapshot %s', async (_, spoilt) => {
   const { write, read, stored, put, deleted } = server();
   const ref = await write();
   const found = only(stored.values());
@@ -136,7 +136,7 @@ it.each<[string, { metadata?: Partial<Revision['metadata']>; data?: unknown }]>(
   expect(await read(ref)).toEqual(snapshot);
 });
 
-it('is written again when whoever removes it was faster', async () => {
+it('is recreated if it is deleted between the create and the patch', async () => {
   const { write, stored } = server({ removedAfterRefusal: true });
   await write();
   await write();

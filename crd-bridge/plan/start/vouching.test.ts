@@ -18,7 +18,7 @@ const RUN: RunIdentity = {
 };
 const ID = runWorkflowId(RUN);
 
-/** A bridge that knows a run which a release without seals has begun, asked by some workflow. */
+/** The verifier of a bridge that has a run from a release without seals, as called by the workflow `caller`. */
 function asked(
   caller: { workflowId: string; runId: string } | undefined,
   more: { acceptUnsealedUntil?: Date; parent?: { workflowId: string; runId: string } } = {},
@@ -44,8 +44,8 @@ function asked(
   });
 }
 
-describe('[F17] a run without seals', () => {
-  it('is known to the bridge by the run id that the status has', async () => {
+describe('an unsealed run', () => {
+  it('is recognized by the run id in its status', async () => {
     const known = asked({ workflowId: ID, runId: 'recorded' });
     await expect(known.run(RUN)).resolves.toBeUndefined();
     const parent = { workflowId: ID, runId: 'recorded' };
@@ -54,22 +54,22 @@ describe('[F17] a run without seals', () => {
   });
 
   it.each([
-    ['of another run id', { workflowId: ID, runId: 'other' }, undefined],
-    ['of another workflow', { workflowId: 'forged', runId: 'recorded' }, undefined],
+    ['with a different run id', { workflowId: ID, runId: 'other' }, undefined],
+    ['from a different workflow', { workflowId: 'forged', runId: 'recorded' }, undefined],
     [
       'that is a stage of another run',
       { workflowId: `${ID}/s0`, runId: 'x' },
       { workflowId: ID, runId: 'y' },
     ],
-    ['that is a stage of nobody', { workflowId: `${ID}/s0`, runId: 'x' }, undefined],
-    ['that no workflow speaks for', undefined, undefined],
-  ])('%s is refused, and may try again', async (_, caller, parent) => {
+    ['that is a stage without a parent', { workflowId: `${ID}/s0`, runId: 'x' }, undefined],
+    ['that has no calling workflow', undefined, undefined],
+  ])('%s is rejected with a retryable error', async (_, caller, parent) => {
     const acceptUnsealedUntil = new Date('2999-01-01');
     const vouching = asked(caller, { acceptUnsealedUntil, ...(parent !== undefined && { parent }) });
     await expect(vouching.run(RUN)).rejects.toMatchObject({ type: 'NotSealed', nonRetryable: false });
   });
 
-  it('may end without its execution only while the installation says so', async () => {
+  it('may end without its execution only until the configured deadline', async () => {
     const gone = { ...RUN, uid: 'gone' };
     const caller = { workflowId: 'any', runId: 'any' };
     await expect(asked(caller).run(gone)).rejects.toMatchObject({ type: 'NotSealed' });
@@ -80,8 +80,8 @@ describe('[F17] a run without seals', () => {
   });
 });
 
-describe('[F17] what a stage had begun', () => {
-  it('is told to its run, and to the workflow that settles it, and to no other', () => {
+describe('the list of actions that a stage started', () => {
+  it('is available only to its run and to its settlement workflow', () => {
     const tells = (asking: string | undefined, stage = `${ID}/s0`) =>
       asked(asking === undefined ? undefined : { workflowId: asking, runId: 'r' }).ownsStage(stage);
     expect(tells(ID)).toBe(true);
@@ -92,7 +92,7 @@ describe('[F17] what a stage had begun', () => {
   });
 });
 
-describe('[F17] the input of a run', () => {
+describe('the input of a run', () => {
   const input: RunInput = {
     run: RUN,
     startDeadline: '2026-11-29T10:00:00Z',
@@ -135,14 +135,14 @@ describe('[F17] the input of a run', () => {
   };
   const sealed = sealInput(input, ID, createReplica(createWorld()).deps.sealer);
 
-  it('says whether the run rolls back, where it may act, and what it is given to do', () => {
+  it('includes the workflow id, the rollback flag and the input digest in the sealed identity', () => {
     expect(sealed.run).toMatchObject({ ...RUN, workflowId: ID, rollsBack: true });
     expect(sealed.run.inputDigest).toMatch(/^[0-9a-f]{64}$/);
     const { workflowId: _, inputDigest: __, rollsBack: ___, seal: ____, ...identity } = sealed.run;
     expect(identity).toEqual(RUN);
   });
 
-  it('is no larger with its seals than it was taken for', () => {
+  it('grows by no more than the estimated size of its seals', () => {
     const sizeOf = ({ stages, undo }: RunInput): number => JSON.stringify({ stages, undo }).length;
     const grown = sizeOf(sealed) - sizeOf(input);
     expect(grown).toBeGreaterThan(0);

@@ -103,7 +103,7 @@ describe.each([
   const snapshot = snapshotOf(stages, actions);
   const target = ran(stages, actions);
 
-  it('is started with an input that Temporal takes, and says all stages in status', () => {
+  it('has an input within the Temporal size limit, and lists all stages in status', () => {
     const work = workOf(snapshot, target);
     expect(checkInputSize(work)).toBeUndefined();
     expect(size(work.input)).toBeLessThan(2 * 1024 * 1024 - 64 * 1024);
@@ -112,13 +112,13 @@ describe.each([
     expect(work.input.undoStatuses).toHaveLength(stages);
   });
 
-  it('goes by the same record when the status had to be made smaller', () => {
+  it('builds the same input from a reduced status', () => {
     const reduced = { ...target, status: fitStatus(target.status ?? {}) };
     expect(size(reduced.status)).toBeLessThan(size(target.status));
     expect(workOf(snapshot, reduced).input).toEqual(workOf(snapshot, target).input);
   });
 
-  it('looks for marks where outputs are left out altogether', () => {
+  it('falls back to the marks on objects if the status omits all outputs', () => {
     const reduced = { ...target, status: smallestStatus(target.status ?? {}) };
     const work = workOf(snapshot, reduced);
     expect(work.input.undo.flatMap(({ steps }) => steps)).toHaveLength(2000);
@@ -127,7 +127,7 @@ describe.each([
   });
 });
 
-it('keeps the outcome of what can be told', () => {
+it('keeps the outcome of an action whose outputs are available', () => {
   const work = workOf(snapshotOf(1, 1), ran(1, 1));
   expect(stepOf(work, 0)?.forward).toMatchObject({
     phase: 'Succeeded',
@@ -135,7 +135,7 @@ it('keeps the outcome of what can be told', () => {
   });
 });
 
-it('[F3] tells an answer once that the rollbacks of 2,000 actions read', () => {
+it('includes a response only once when the rollbacks of 2,000 actions read it', () => {
   const snapshot = snapshotOf(1, 2000);
   const actions = snapshot.workflows['ns/restore']?.spec.actions ?? [];
   const http = { url: 'https://gslb.example.com', method: 'POST' };
@@ -159,7 +159,7 @@ it('[F3] tells an answer once that the rollbacks of 2,000 actions read', () => {
   expect(work.input.undo[0]?.steps).toHaveLength(1999);
 });
 
-it('is refused before anything is taken when Temporal would not take it', () => {
+it('rejects an input that exceeds the Temporal size limit before anything is locked', () => {
   const snapshot = snapshotOf(1, 2000);
   const actions = snapshot.workflows['ns/restore']?.spec.actions ?? [];
   const nameOf = (index: number): string => `${'n'.repeat(240)}-${index}`;
@@ -173,7 +173,7 @@ it('is refused before anything is taken when Temporal would not take it', () => 
   });
 });
 
-it('[F3] carries nothing for a rollback that reads nothing', () => {
+it('includes no outputs for a rollback that reads none', () => {
   const snapshot = snapshotOf(1, 1);
   const [action] = snapshot.workflows['ns/restore']?.spec.actions ?? [];
   const rollback = { type: 'HTTP' as const, http: { url: 'https://gslb.example.com', method: 'POST' } };

@@ -39,7 +39,7 @@ const record = {
   verified: true,
 };
 
-it('believes the records of admission only while admission is there', () => {
+it('trusts approval records only while admission is enabled', () => {
   const carried = execution({
     [ANNOTATIONS.approvals]: JSON.stringify([record]),
     [ANNOTATIONS.approve]: 'x',
@@ -54,14 +54,14 @@ it('believes the records of admission only while admission is there', () => {
   });
 });
 
-it('tells a claimed record only while what it is for still waits', () => {
+it('reports an unverified record only while its action is still waiting', () => {
   const none = { verified: false, allowUnverified: false };
   const claimed = execution({ [ANNOTATIONS.approvals]: JSON.stringify([record]) });
   expect(answersOf(claimed, none)).toEqual({ answers: [], unverified: true });
   expect(answersOf({ ...claimed, status: {} }, none)).toEqual({ answers: [], unverified: false });
 });
 
-it('lets anybody answer where the installation says so, and calls it not verified', () => {
+it('accepts an answer from any user if the installation allows it, and marks it as unverified', () => {
   const found = answersOf(execution({ [ANNOTATIONS.reject]: 'no' }), {
     verified: false,
     allowUnverified: true,

@@ -30,7 +30,7 @@ const outcome: ActionOutcome = { phase: 'Succeeded', round: 0, retryCount: 0 };
 const ended = [{ workflow: 0, action: 0, outcome }];
 const begun = [{ workflow: 0, action: 0 }];
 
-/** A Temporal in which workflows end when they are terminated, and settlements are as the test says. */
+/** A fake Temporal in which workflows close when terminated, and the test sets the settlement state. */
 function temporal(workflows: Record<string, Partial<RunDescription>>, unfinished: Partial<Unfinished> = {}) {
   const world = {
     workflows: new Map(Object.entries(workflows)),
@@ -72,11 +72,11 @@ function temporal(workflows: Record<string, Partial<RunDescription>>, unfinished
   return { world, look };
 }
 
-/** Something that the stage had begun and not ended. */
+/** An action that the stage started but did not finish. */
 const ACTION = {} as Unfinished['actions'][number];
 
-describe('stages of a run that was ended from outside', () => {
-  it('may cancel themselves for two minutes, and are ended then [S5.59]', async () => {
+describe('the stages of an externally ended run', () => {
+  it('get two minutes to cancel themselves, and are then terminated [S5.59]', async () => {
     const { world, look } = temporal({ 'id/s0': { state: 'Running' } });
     expect(await look(119)).toEqual({ kind: 'acting', message: "stages that are still running: id/s0" });
     expect(world.terminated).toEqual([]);
@@ -86,22 +86,22 @@ describe('stages of a run that was ended from outside', () => {
   });
 
   it.each([
-    ['their code cannot go on', { failing: { workflowId: 'id/s0', since: new Date(CLOSED), message: 'x' } }],
-    ['nobody runs them', { waiting: { what: 'workflow' as const, since: new Date(CLOSED - 30 * SECOND) } }],
-  ])('are ended at once where %s', async (_, state) => {
+    ['their workflow task keeps failing', { failing: { workflowId: 'id/s0', since: new Date(CLOSED), message: 'x' } }],
+    ['no worker picks them up', { waiting: { what: 'workflow' as const, since: new Date(CLOSED - 30 * SECOND) } }],
+  ])('are terminated immediately if %s', async (_, state) => {
     const { world, look } = temporal({ 'id/s0': { state: 'Running', ...state } });
     await look(0);
     expect(world.terminated).toEqual(['id/s0']);
   });
 
-  it('that wait for a slot are not ended', async () => {
+  it('are not terminated while they wait for a worker slot', async () => {
     const waiting = { what: 'activity' as const, since: new Date(CLOSED - 60 * SECOND) };
     const { world, look } = temporal({ 'id/s0': { state: 'Running', waiting } });
     await look(0);
     expect(world.terminated).toEqual([]);
   });
 
-  it('need no settling where nothing was left half done: their histories tell the rest', async () => {
+  it('need no settlement if no action was interrupted, because their histories have the results', async () => {
     const { world, look } = temporal({ 'id/s0': { state: 'Terminated' } });
     const found = await look(0);
     expect(world.started).toEqual([]);
@@ -114,7 +114,7 @@ describe('stages of a run that was ended from outside', () => {
     });
   });
 
-  it('are settled once, and the run is not over before that [S5.59]', async () => {
+  it('are settled once, before the run is finalized [S5.59]', async () => {
     const { world, look } = temporal({ 'id/s0': { state: 'Terminated' } }, { actions: [ACTION] });
     expect(await look(0)).toMatchObject({ kind: 'acting' });
     expect(world.started).toMatchObject([{ cluster: 'c', workflowId: 'id/s0' }]);
@@ -128,14 +128,14 @@ describe('stages of a run that was ended from outside', () => {
     expect(world.started).toHaveLength(1);
   });
 
-  it('are settled in place of what somebody else has put under the id of the settlement [F17]', async () => {
+  it('replace a foreign workflow that has the id of their settlement', async () => {
     const { world, look } = temporal({ 'id/s0': { state: 'Terminated' } }, { actions: [ACTION] });
     world.settlement = { kind: 'foreign' };
     expect(await look(0)).toMatchObject({ kind: 'acting' });
     expect(world.started).toMatchObject([{ workflowId: 'id/s0', runId: 'r', replaces: true }]);
   });
 
-  it('that no worker settles within 30 s are not waited for, and that is said [S5.59]', async () => {
+  it('are reported as unsettled if no worker settles them within 30 s [S5.59]', async () => {
     const { world, look } = temporal({ 'id/s0': { state: 'Terminated' } }, { plans: [ACTION] });
     const waiting = { what: 'workflow' as const, since: new Date(CLOSED) };
     world.settlement = { kind: 'open', isAnswered: false, waiting };
@@ -145,14 +145,14 @@ describe('stages of a run that was ended from outside', () => {
       stages: [{ index: 0, settled: [] }],
       unsettled: ["no worker is available to settle the interrupted actions of \"id/s0\""],
     });
-    // Workers that are there and full take it in a while.
+    // Workers that are running but busy will pick it up eventually.
     world.settlement = { kind: 'open', isAnswered: true, waiting };
     expect(await look(60)).toMatchObject({ kind: 'acting' });
     world.settlement = { kind: 'failed', message: 'no such workflow type' };
     expect(await look(0)).toMatchObject({ unsettled: [expect.stringContaining('no such workflow type')] });
   });
 
-  it('a rollback inside the run is settled too, and is no stage of its own', async () => {
+  it('include a rollback within the run, which is settled but not reported as a stage', async () => {
     const { world, look } = temporal({ 'id/r0': { state: 'Running' } }, { actions: [ACTION] });
     await look(120, [stage('Failed')]);
     expect(world.terminated).toEqual(['id/r0']);

@@ -5,7 +5,7 @@ import type { MetadataFields, StatusWriter } from '../../core/status-writer.js';
 import { createFinalizerSweep, holdTarget, letGo } from './finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-/** A target that has ended, a writer that looks again after a conflict, and a cache that knows no revert yet. */
+/** An ended target, a writer that rereads after a conflict, and a cache that has not seen the revert yet. */
 function setup(completionTime?: string) {
   let version = 1;
   let live: CachedExecution = {
@@ -43,7 +43,7 @@ const revert: CachedExecution = {
   spec: { planRef: 'p', operationType: 'Revert', revertExecutionRef: 'target' },
 };
 
-describe('the target of a revert that begins as its own run ends [F11]', () => {
+describe('the target of a revert that starts just as the run of the target ends', () => {
   it.each(['the revert', 'the end'] as const)(
     'keeps its finalizer when %s writes first [S5.39]',
     async (first) => {
@@ -61,25 +61,25 @@ describe('the target of a revert that begins as its own run ends [F11]', () => {
   );
 });
 
-it('leaves a restored copy the stamp of its original when its revert is over [S5.60]', async () => {
+it('keeps the original stamp on a restored copy when its revert ends [S5.60]', async () => {
   const { deps, now } = setup();
-  now().metadata.annotations = { [ANNOTATIONS.stamp]: 'the original' };
+  now().metadata.annotations = { [ANNOTATIONS.stamp]: 'original-uid' };
   expect(await holdTarget(deps, revert, now())).toBeUndefined();
   await letGo(deps, now(), { after: 'r' });
   expect(now().metadata).toMatchObject({
-    annotations: { [ANNOTATIONS.stamp]: 'the original' },
+    annotations: { [ANNOTATIONS.stamp]: 'original-uid' },
     finalizers: [],
   });
 });
 
-describe('the sweep for finalizers that were left', () => {
+describe('the sweep for leftover finalizers', () => {
   const at = (seconds: number): string => new Date(Date.now() + seconds * 1000).toISOString();
   it.each([
-    ['takes', 'off an execution that ended long ago', at(-3600)],
-    ['leaves', 'on one that has just ended: whoever writes its end takes it off', at(0)],
-    ['takes', 'off one whose end lies in the future, by the clock of another machine', at(300)],
-    ['takes', 'off one that does not say when it ended', undefined],
-  ])('%s it %s [F11] [S5.39]', async (verb, _, completionTime) => {
+    ['removes', 'an execution that ended long ago', at(-3600)],
+    ['keeps', 'an execution that just ended, because the writer of the result removes it', at(0)],
+    ['removes', 'an execution whose completion time is in the future because of clock skew', at(300)],
+    ['removes', 'an execution without a completion time', undefined],
+  ])('%s the finalizer of %s [S5.39]', async (verb, _, completionTime) => {
     const { deps, now } = setup(completionTime);
     const caches = { executions: { list: () => [now()] } } as unknown as DrDeps['caches'];
     const ending = new AbortController();
@@ -97,6 +97,6 @@ describe('the sweep for finalizers that were left', () => {
       },
     );
     await sweep.run(ending.signal);
-    expect(now().metadata.finalizers).toEqual(verb === 'takes' ? [] : [FINALIZERS.execution]);
+    expect(now().metadata.finalizers).toEqual(verb === 'removes' ? [] : [FINALIZERS.execution]);
   });
 });

@@ -21,8 +21,8 @@ function setup() {
   return { row, vouched };
 }
 
-describe('what a run says', () => {
-  it('in an envelope is what it said without one in the release before [S6.5]', () => {
+describe('an update from a run', () => {
+  it('has the same content in an envelope as in the format of the previous release [S6.5]', () => {
     const { row } = setup();
     const former: MirrorUpdate = { run, from: 3, sequence: 7, stages, message: 'm' };
     const now = envelopeOf(run, 3, 7, { stages, message: 'm' });
@@ -33,7 +33,7 @@ describe('what a run says', () => {
     expect(read === undefined ? undefined : updateOf(read)).toEqual(former);
   });
 
-  it('of its end, too', () => {
+  it('has the same content in both formats when it reports the end of the run', () => {
     const { row } = setup();
     const content = {
       phase: 'Succeeded' as const,
@@ -50,7 +50,7 @@ describe('what a run says', () => {
     expect(read === undefined ? undefined : endOf(read)).toEqual({ ...former, sequence: 9 });
   });
 
-  it('is vouched for as that of the run or of the stage that says it, and of no other object', async () => {
+  it('is verified against the run or stage that sent it, and rejected for any other object', async () => {
     const { row, vouched } = setup();
     await row.vouch(envelopeOf(run, 'run', 1, { stages }));
     await row.vouch(envelopeOf(run, 12, 1, { stages }));
@@ -62,7 +62,7 @@ describe('what a run says', () => {
     expect(vouched).toHaveLength(2);
   });
 
-  it('and is not of a run of a plan is left to others', () => {
+  it('is left to other controllers if it is not from a plan run', () => {
     expect(setup().row.former?.({ run: 'x' })).toBeUndefined();
   });
 });

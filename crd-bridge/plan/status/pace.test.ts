@@ -21,14 +21,14 @@ function pace() {
   return { now, change, live };
 }
 
-it('lets the first change of a few runs be told at once [F14] [S6.6]', () => {
+it('mirrors the first change promptly when few runs are live [S6.6]', () => {
   const { now, live } = pace();
   expect(now()).toEqual({ beginMs: 400, intervalMs: 0 });
   live(10);
   expect(now()).toEqual({ beginMs: 400, intervalMs: 0 });
 });
 
-it('lets some runs tell everything as it changes', () => {
+it('mirrors every change immediately for a moderate number of runs', () => {
   const { now, live } = pace();
   live(11);
   expect(now()).toEqual({ beginMs: 1000, intervalMs: 0 });
@@ -40,13 +40,13 @@ it.each([
   [50, { beginMs: 1800, intervalMs: 800 }],
   [100, { beginMs: 3800, intervalMs: 2800 }],
   [5000, { beginMs: 5000, intervalMs: 5000 }],
-])('slows %i live runs down, but never beyond 5 s [S6.6]', (count, expected) => {
+])('throttles %i live runs, by at most 5 s [S6.6]', (count, expected) => {
   const { now, live } = pace();
   live(count);
   expect(now()).toEqual(expected);
 });
 
-it('counts what has begun and not ended', () => {
+it('counts only runs that have started and not ended', () => {
   const { now, change, live } = pace();
   live(50);
   change('set', 50, { phase: 'Pending' });

@@ -69,7 +69,7 @@ const finish = (update: Partial<FinishUpdate> = {}): FinishUpdate => ({
   ...update,
 });
 
-/** What must hold of every terminal status (S5.22). */
+/** Asserts the invariants of every terminal status (S5.22). */
 function expectTerminal(status: DRPlanExecutionStatus): void {
   expect(isTerminalExecution(status.phase)).toBe(true);
   expect(status.completionTime).toBeDefined();
@@ -98,7 +98,7 @@ function expectTerminal(status: DRPlanExecutionStatus): void {
 }
 
 describe('mirrored progress', () => {
-  it('lays a stage in, counts anew, and leaves the others alone', () => {
+  it('updates one stage and the summary, and leaves the other stages unchanged', () => {
     const before = started(stage('a', 'Pending'), stage('b', 'Pending'));
     const after = applyMirror(
       before,
@@ -110,7 +110,7 @@ describe('mirrored progress', () => {
     expect(after?.summary).toMatchObject({ runningStages: 1, pendingStages: 1, totalStages: 2 });
   });
 
-  it('drops a lower or equal sequence of the same speaker, and only of that one [S6.5]', () => {
+  it('drops a lower or equal sequence number only if it is from the same source [S6.5]', () => {
     let status = started(stage('a', 'Pending'), stage('b', 'Pending'));
     status =
       applyMirror(
@@ -135,7 +135,7 @@ describe('mirrored progress', () => {
     expect(other?.stageStatuses?.[1]?.phase).toBe('Running');
   });
 
-  it('drops everything about a stage that has ended, and everything after the end', () => {
+  it('drops updates for an ended stage, and all updates after the run has ended', () => {
     const ended = started(stage('a', 'Succeeded'));
     expect(
       applyMirror(
@@ -153,7 +153,7 @@ describe('mirrored progress', () => {
     expect(applyFinish(over, finish({ phase: 'Failed' }))).toBeUndefined();
   });
 
-  it('keeps the detail of a stage that was ended from outside, closed [S5.41]', () => {
+  it('keeps the details of an externally ended stage, and closes its open actions [S5.41]', () => {
     let status = started(stage('a', 'Pending'));
     const detail = stage('a', 'Running', [
       { phase: 'Succeeded' },
@@ -185,7 +185,7 @@ describe('mirrored progress', () => {
     });
   });
 
-  it('takes what a stage had begun untold before it was ended from outside for begun', () => {
+  it('treats actions that an externally ended stage started but never reported as started', () => {
     const detail = stage('a', 'Pending', [{ phase: 'Pending' }, { phase: 'Pending' }, { phase: 'Pending' }]);
     const status = started(detail);
     const said = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
@@ -206,7 +206,7 @@ describe('mirrored progress', () => {
     }
   });
 
-  it('takes over how actions had ended that a stage could not tell before it was ended from outside', () => {
+  it('applies the action results that an externally ended stage could not report', () => {
     const detail = stage('a', 'Running', [
       { phase: 'Running' },
       { phase: 'Pending' },
@@ -239,7 +239,7 @@ describe('mirrored progress', () => {
     });
   });
 
-  it('takes over what was found out about the actions of a stage that was ended from outside', () => {
+  it('applies the settlement results for the actions of an externally ended stage', () => {
     const detail = stage('a', 'Running', [
       { phase: 'Succeeded', effect: 'Done' },
       { phase: 'Running', effect: 'Unknown' },
@@ -273,7 +273,7 @@ describe('mirrored progress', () => {
     });
   });
 
-  it('names the run that ended, which is another one after a reset', () => {
+  it('records the id of the run that ended, which changes after a reset', () => {
     const status = started(stage('a', 'Running'));
     expect(applyFinish(status, finish({ runId: 'after the reset' }))?.temporal).toEqual({
       ...status.temporal,
@@ -281,7 +281,7 @@ describe('mirrored progress', () => {
     });
   });
 
-  it('says that a stage is paused, and that it goes on', () => {
+  it('reports when a stage pauses and resumes', () => {
     let status = started(stage('a', 'Running'), stage('b', 'Running'));
     const say = (from: number, sequence: number, paused?: MirrorUpdate['paused']): void => {
       const name = from === 0 ? 'a' : 'b';
@@ -306,7 +306,7 @@ describe('mirrored progress', () => {
     expect(progressing()).toMatchObject({ status: 'True', reason: 'Running' });
   });
 
-  it('ends in the same status whatever is repeated, lost or late [S6.5]', () => {
+  it('converges on the same status when updates are repeated, lost or late [S6.5]', () => {
     const phases = ['Running', 'Running', 'Succeeded'];
     const updates = [0, 1, 2].flatMap((index) =>
       phases.map((phase, n) =>
@@ -349,7 +349,7 @@ describe('mirrored progress', () => {
 });
 
 describe('the end', () => {
-  it('brings everything into a terminal phase, however little was told [S5.21] [S5.22]', () => {
+  it('moves every item to a terminal phase, however little was reported [S5.21] [S5.22]', () => {
     fc.assert(
       fc.property(
         fc.array(
@@ -378,7 +378,7 @@ describe('the end', () => {
     );
   });
 
-  it('tells what a revert left, on the revert and on its target [S5.49]', () => {
+  it('of a revert records what was not undone, on the revert and on its target [S5.49]', () => {
     const update = finish({
       run: { ...run, operation: 'Revert', target: { name: 'old', uid: 'o' } },
       undone: ['0/0/0'],
@@ -396,7 +396,7 @@ describe('the end', () => {
     expect(failed.undone).toEqual(['0/0/0']);
   });
 
-  it('of a revert names what may still run, on the revert and on its target [F9]', () => {
+  it('of a revert lists workloads that may still be running, on the revert and on its target', () => {
     const place = 'pod shop/j-1 on node n';
     const update = finish({
       run: { ...run, operation: 'Revert', target: { name: 'old', uid: 'o' } },
@@ -415,14 +415,14 @@ describe('the end', () => {
     for (const { conditions } of [revert ?? {}, target]) {
       expect(findCondition(conditions, 'FullyReverted')).toMatchObject({
         status: 'True',
-        message: expect.stringContaining(`may still run in "${place}"`),
+        message: expect.stringContaining(`may still be running in "${place}"`),
       });
     }
     expect(findCondition(revert?.conditions, 'StopUnconfirmed')).toMatchObject({ reason: 'PodsDidNotEnd' });
     expect(target.revertedBy).not.toHaveProperty('unconfirmed');
   });
 
-  it('of a rollback names what may still run [F9]', () => {
+  it('of a rollback lists workloads that may still be running', () => {
     const ended = applyFinish(
       started(stage('a', 'Running')),
       finish({
@@ -432,7 +432,7 @@ describe('the end', () => {
     );
     expect(findCondition(ended?.conditions, 'RolledBack')).toMatchObject({
       status: 'True',
-      message: expect.stringContaining('may still run in "pod shop/j-1"'),
+      message: expect.stringContaining('may still be running in "pod shop/j-1"'),
     });
   });
 
@@ -454,7 +454,7 @@ describe('the end', () => {
     expect(ended?.undone).toEqual(['0/0/0', '0/0/1']);
   });
 
-  it('of an execution that never ran has all that a terminal status has [S5.22]', () => {
+  it('of an execution that never ran produces a complete terminal status [S5.22]', () => {
     const waiting = waitingStatus(
       undefined,
       { reason: 'PlanNotObserved', message: 'waiting', generation: 1 },
@@ -472,7 +472,7 @@ describe('the end', () => {
 });
 
 describe('a stop that a cluster did not confirm', () => {
-  it('is a condition as soon as it is known, and stays beyond the end [S3.41]', () => {
+  it('sets a condition as soon as it is known, which remains after the run ends [S3.41]', () => {
     const outputs = { stopUnconfirmed: ['ns-b/site-b'] };
     const running = applyMirror(
       started(stage('a', 'Pending')),
@@ -488,7 +488,7 @@ describe('a stop that a cluster did not confirm', () => {
 });
 
 describe('failed actions', () => {
-  it('are told once per round [S5.28]', () => {
+  it('are reported once per round [S5.28]', () => {
     const failed = (round: number) => ({
       stageStatuses: [stage('a', 'Running', [{ phase: 'Failed', round }])],
     });

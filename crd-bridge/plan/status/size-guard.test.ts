@@ -37,12 +37,12 @@ const size = (value: unknown): number => Buffer.byteLength(JSON.stringify(value)
 const actions = (value: DRPlanExecutionStatus) =>
   value.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
 
-it('leaves a status alone that fits', () => {
+it('leaves a status that fits unchanged', () => {
   const small = status(10, 1000, 100);
   expect(fitStatus(small)).toBe(small);
 });
 
-it('leaves out bodies first [S6.8]', () => {
+it('drops response bodies first [S6.8]', () => {
   const fitted = fitStatus(status(1500, 1000, 200));
   expect(size(fitted)).toBeLessThanOrEqual(MAX_STATUS_BYTES);
   expect(actions(fitted)[0]).toMatchObject({
@@ -52,7 +52,7 @@ it('leaves out bodies first [S6.8]', () => {
   expect(actions(fitted)[0]?.outputs?.httpResponse?.body).toBeUndefined();
 });
 
-it('then messages, and never phases, reasons or the message of the run [S6.8]', () => {
+it('drops messages next, but never phases, reasons or the message of the run [S6.8]', () => {
   const fitted = fitStatus(status(2000, 1000, 1000));
   expect(size(fitted)).toBeLessThanOrEqual(MAX_STATUS_BYTES);
   expect(actions(fitted)).toHaveLength(2000);
@@ -61,13 +61,13 @@ it('then messages, and never phases, reasons or the message of the run [S6.8]', 
   expect(fitted.message).toBe('of the run');
 });
 
-it('at its smallest tells every phase of the largest run admitted [S6.8]', () => {
+it('keeps every phase of the largest allowed run in the smallest status [S6.8]', () => {
   const smallest = smallestStatus(status(2000, 1000, 32_000));
   expect(size(smallest)).toBeLessThan(MAX_STATUS_BYTES);
   expect(actions(smallest)).toHaveLength(2000);
 });
 
-/** As an Apply that created its object leaves it. */
+/** The status of an Apply action that created its object. */
 function applied(at: { stage: number; workflow: number; action: number }, long: boolean): ActionStatus {
   const name = `${long ? 'n'.repeat(240) : 'payments-config'}-${at.stage}-${at.action}`;
   const reference = {
@@ -148,7 +148,7 @@ const phases = (status: DRPlanExecutionStatus): (string | number | undefined)[] 
   );
 
 describe.each([200, 1])('2,000 actions that write objects, in %i stages', (stages) => {
-  it('fit with all that a revert needs, and nothing else is missing than messages', () => {
+  it('fit with everything that a revert needs, and lose only messages', () => {
     const status = largest(stages);
     expect(size(status)).toBeGreaterThan(1_572_864);
     const fitted = fitStatus(status);
@@ -167,9 +167,9 @@ describe.each([200, 1])('2,000 actions that write objects, in %i stages', (stage
   });
 
   it.each([
-    ['usual', false],
+    ['typical', false],
     ['long', true],
-  ])('fit with %s names when the server refuses what was tried first', (_, long) => {
+  ])('fit with %s names when the API server rejects the first reduction', (_, long) => {
     const status = largest(stages, long);
     const smallest = smallestStatus(status);
     expect(size(smallest)).toBeLessThan(1_400_000);
@@ -180,17 +180,17 @@ describe.each([200, 1])('2,000 actions that write objects, in %i stages', (stage
   });
 });
 
-it('goes on saying what was left out earlier', () => {
+it('keeps reporting what an earlier reduction omitted', () => {
   const once = fitStatus(largest(200));
   expect(fitStatus({ ...once, stageStatuses: once.stageStatuses?.slice(0, 1) }).omitted).toBe(once.omitted);
 });
 
-it('never calls outputs lost that an action does not have', () => {
+it('does not report lost outputs for an action that has none', () => {
   expect(hasLostOutputs({ name: 'a', type: 'HTTP', phase: 'Succeeded' })).toBe(false);
   expect(hasLostOutputs({ name: 'a', type: 'Localization', phase: 'Succeeded', outputs: {} })).toBe(false);
 });
 
-it('[F19] finds the name of prior state again that an earlier release has kept', () => {
+it('restores the name of a prior-state Secret in a status from an earlier release', () => {
   const at = { stage: 0, workflow: 0, action: 0 };
   const priorRef = { name: '', key: 'prior.json', digest: 'd' };
   const outputs = { priorRef };

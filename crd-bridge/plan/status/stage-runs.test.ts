@@ -11,7 +11,7 @@ const stage = (phase: string): StageStatus => ({
   ],
 });
 
-/** A Temporal that knows these workflows. */
+/** A fake Temporal that has the given workflows. */
 function temporal(
   states: Record<string, RunDescription['state']>,
 ): Pick<Runs, 'describeChild' | 'stageResult'> {
@@ -33,7 +33,7 @@ function temporal(
   };
 }
 
-it('names the stages that still act or were torn off, and takes the last words of those that have ended', async () => {
+it('lists running and interrupted stages, and reads the results of completed ones', async () => {
   const runs = temporal({ 'id/s1': 'Running', 'id/s2': 'Completed', 'id/s3': 'Terminated' });
   const stages = ['Succeeded', 'Running', 'Running', 'Running', 'Pending'].map(stage);
   expect(await inspectStageRuns(runs, { workflowId: 'id' }, { operation: 'Execute', stages })).toEqual({
@@ -44,7 +44,7 @@ it('names the stages that still act or were torn off, and takes the last words o
   });
 });
 
-it('finds a stage that started and has not been told yet', async () => {
+it('finds a stage that has started but is not mirrored yet', async () => {
   const stages = [stage('Pending')];
   const { open } = await inspectStageRuns(
     temporal({ 'id/s0': 'Running' }),
@@ -57,7 +57,7 @@ it('finds a stage that started and has not been told yet', async () => {
   expect(open).toMatchObject([{ workflowId: 'id/s0' }]);
 });
 
-it('looks at the rollback inside a run, and at the stages of a revert', async () => {
+it('inspects the rollback within a run, and the stages of a revert', async () => {
   const states = { 'id/r0': 'Completed', 'id/r1': 'Running', 'id/r2': 'TimedOut' } as const;
   const inside = await inspectStageRuns(
     temporal(states),

@@ -21,7 +21,7 @@ const stages = (...clusters: string[]): StageStatus[] => [
 ];
 const now = '2026-01-01T00:00:00Z';
 
-/** The status with what is asked for. */
+/** Returns the status with the resulting condition applied. */
 function told(status: DRPlanExecutionStatus, ...args: [StageStatus[], string[]?]): DRPlanExecutionStatus {
   const update = stopUnconfirmed(status, ...args);
   return update === undefined
@@ -30,7 +30,7 @@ function told(status: DRPlanExecutionStatus, ...args: [StageStatus[], string[]?]
 }
 
 describe('StopUnconfirmed', () => {
-  it('names cluster, action and stage, and what to do', () => {
+  it('names the cluster, the action and the stage, and what to do', () => {
     expect(stopUnconfirmed({}, stages('ns-b/site-b'))).toEqual({
       type: 'StopUnconfirmed',
       status: 'True',
@@ -40,12 +40,12 @@ describe('StopUnconfirmed', () => {
     });
   });
 
-  it('is not there when everything stopped', () => {
+  it('is absent if everything stopped', () => {
     expect(stopUnconfirmed({}, stages())).toBeUndefined();
     expect(newlyUnconfirmed(undefined, {})).toBeUndefined();
   });
 
-  it('keeps every cluster that was ever named, also when a later attempt says nothing of it', () => {
+  it('keeps every cluster that it ever listed, even if a later attempt omits it', () => {
     const first = told({}, stages('ns-b/site-b'));
     expect(stopUnconfirmed(first, stages())).toBeUndefined();
     const second = told(first, stages('ns-b/site'), ['ns-c/site-c']);

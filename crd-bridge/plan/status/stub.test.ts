@@ -38,13 +38,13 @@ const execution = (
   },
 });
 
-it('keeps all of an execution that goes on, but for who has written what', () => {
+it('keeps everything but managedFields for a running execution', () => {
   const running = execution('Running', { managedFields: [{}], labels: { a: 'b' } });
   const { managedFields: _, ...metadata } = running.metadata;
   expect(trimExecution(running)).toEqual({ ...running, metadata });
 });
 
-it('keeps of one that has ended what is read again, and how it ended', () => {
+it('keeps only the result and the fields that are read later for an ended execution', () => {
   const kept = { 'dr.bkbcs.tencent.com/nested-in': '{}', 'dr.bkbcs.tencent.com/force-delete': 'true' };
   const ended = execution('Succeeded', {
     labels: { a: 'b' },
@@ -70,35 +70,35 @@ it('keeps of one that has ended what is read again, and how it ended', () => {
   });
 });
 
-it('knows what was undone', () => {
+it('records that actions were undone', () => {
   expect(trimExecution(execution('Failed', {}, { undone: ['0/0/0'] })).stub).toEqual({
     hasEffects: false,
     isTouched: true,
   });
 });
 
-describe('is never removed without a person', () => {
+describe('protection from automatic removal', () => {
   const apply = { operation: 'Apply', manager: 'flux', fieldsV1: {} };
   it.each<[string, DRPlanExecution, KeptFor | undefined]>([
-    ['what was created', execution('Failed', { managedFields: [{ operation: 'Update' }] }), undefined],
-    ['what was applied on the server', execution('Failed', { managedFields: [apply] }), 'Declared'],
+    ['does not apply to an execution that was simply created', execution('Failed', { managedFields: [{ operation: 'Update' }] }), undefined],
+    ['applies to an execution from server-side apply', execution('Failed', { managedFields: [apply] }), 'Declared'],
     [
-      'what had its status applied',
+      'does not apply if only the status was applied',
       execution('Failed', { managedFields: [{ ...apply, subresource: 'status' }] }),
       undefined,
     ],
     [
-      'what kubectl has applied',
+      'applies to an execution from kubectl apply',
       execution('Failed', { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': '{}' } }),
       'Declared',
     ],
     [
-      'what a GitOps tool tracks',
+      'applies to an execution that a GitOps tool tracks',
       execution('Failed', { labels: { 'app.kubernetes.io/instance': 'x' } }),
       'Declared',
     ],
     [
-      'what may still run somewhere',
+      'applies to an execution whose workloads may still be running',
       execution(
         'Failed',
         {},
@@ -106,7 +106,7 @@ describe('is never removed without a person', () => {
       ),
       'StopUnconfirmed',
     ],
-    ['a record of another controller', execution('Succeeded', {}, { conditions: [] }), 'Foreign'],
+    ['applies to an execution of another controller', execution('Succeeded', {}, { conditions: [] }), 'Foreign'],
   ])('%s', (_, object, kept) => {
     expect(trimExecution(object).stub?.kept).toBe(kept);
   });
