@@ -46,7 +46,7 @@ it.each([
   [
     'what a merge patch would make of a Secret',
     ' "" is invalid: patch: Invalid value: "{\\"data\\":{\\"a\\":\\"c2VjcmV0\\"},\\"x\\":\\"\\\\\\"q\\"}": strict decoding error: unknown field "dta"',
-    'the patch does not fit the kind: strict decoding error: unknown field "dta"',
+    "the patch does not match the schema: strict decoding error: unknown field \"dta\"",
   ],
   [
     'the cause of that',
@@ -56,7 +56,7 @@ it.each([
   [
     'a strategic merge patch',
     ' "" is invalid: patch: Invalid value: "map[data:map[pin:1234]]": cannot convert int64 to string',
-    'the patch does not fit the kind: cannot convert int64 to string',
+    "the patch does not match the schema: cannot convert int64 to string",
   ],
   [
     'a value of an apply',
@@ -66,7 +66,7 @@ it.each([
   [
     'an item without its key',
     'map: map[value:hunter2] does not contain declared merge key: name',
-    'an item of a list has no name',
+    "a list item has no name",
   ],
 ])('[F7] takes out %s', (_what, message, clean) => {
   expect(withoutEcho(message)).toBe(clean);

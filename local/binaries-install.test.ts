@@ -98,7 +98,7 @@ it.each([
     await script('micromamba', text);
     expect(await install(CONTROL_PLANE)).toEqual(['1.36.3', '1.36.3', '1.36.3']);
     expect(notices).toEqual([
-      `${folder}/bin/micromamba failed (${cause}), so slower sources are used; repair it or its access to conda-forge for a quicker start`,
+      `${folder}/bin/micromamba failed (${cause}), so slower sources are used; fix the client or its access to conda-forge for a faster start`,
     ]);
     expect((await readdir(cacheDir(env))).filter((name) => name.startsWith('conda'))).toEqual([]);
   },

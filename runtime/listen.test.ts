@@ -10,7 +10,7 @@ it('says why a port cannot be had, and what to do', async () => {
   const { port } = first.address() as AddressInfo;
   try {
     await expect(listen(createServer(), { ...at, port })).rejects.toThrow(
-      `127.0.0.1:${port} (--metrics-port) is taken by somebody else: stop what listens there, or set another port`,
+      `127.0.0.1:${port} (--metrics-port) is already in use: stop the process that listens on it, or set another port`,
     );
     await expect(listen(createServer(), { ...at, host: '192.0.2.1' })).rejects.toThrow(
       '192.0.2.1 is no address of this machine',
