@@ -20,7 +20,7 @@ it.each(['1.25.0', '1.25.0-rc.1', 'v1.32.1', '1.100.0', '2.0.0'])('accepts %s', 
   expect((await check(version)).warn).not.toHaveBeenCalled();
 });
 
-it.each(['1.24.3', '1.9.0', '0.29.0'])('refuses a new installation on %s', async (version) => {
+it.each(['1.24.3', '1.9.0', '0.29.0'])('rejects a new installation on %s', async (version) => {
   await expect(check(version)).rejects.toThrow(
     `Temporal at temporal:7233 is version ${version}, but Drover needs 1.25 or newer: upgrade the server, or set TEMPORAL_ADDRESS to a newer one`,
   );

@@ -20,7 +20,7 @@ const isTrusted = ({ cert, caBundle }: Material): boolean => {
 };
 
 describe('certificates', () => {
-  it('are made once and stay until two thirds of their life', async () => {
+  it('are created once and renewed after two thirds of their lifetime', async () => {
     const { material: first, changed } = await renew(undefined, at(0));
     expect(changed).toBe(true);
     expect(await renew(first, at(58))).toEqual({ material: first, changed: false });
@@ -31,7 +31,7 @@ describe('certificates', () => {
     expect(isTrusted(second)).toBe(true);
   });
 
-  it('serve TLS to whoever trusts the authority, under every host', async () => {
+  it('serve TLS for every host to clients that trust the CA', async () => {
     const { material } = await renew(undefined, { ...at(0), now: new Date() });
     const server = createServer(material, (_, response) => response.end('hello'));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -56,9 +56,9 @@ describe('certificates', () => {
     server.closeAllConnections();
   });
 
-  it('keep the earlier authority beside a new one, and its serving certificate until that has had its time', async () => {
+  it('keep the previous CA next to a new one, and keep its serving certificate until renewal is due', async () => {
     let { material } = await renew(undefined, at(0));
-    // Renewed again and again, as a bridge does, until the authority has lived two thirds of its life.
+    // Renew repeatedly, as a bridge does, until the CA has reached two thirds of its lifetime.
     for (let hour = 35; hour <= 2380; hour += 35) ({ material } = await renew(material, at(hour)));
     expect(authorities(material)).toBe(1);
     const before = material;
@@ -72,11 +72,11 @@ describe('certificates', () => {
       expect(isTrusted(material)).toBe(true);
       expect((validityOf(material.cert)?.until.getTime() ?? 0) > start.getTime() + hour * HOUR).toBe(true);
     }
-    // The first one has expired.
+    // The first CA has expired.
     expect(authorities(material)).toBe(1);
   });
 
-  it('are made anew when a part is unreadable, does not fit, or is for other hosts', async () => {
+  it('are regenerated if a part is unreadable, mismatched or issued for other hosts', async () => {
     const { material } = await renew(undefined, at(0));
     const { material: other } = await renew(undefined, at(0));
     for (const broken of [

@@ -7,7 +7,7 @@ import { reviewsOf } from './reviews.js';
 const TRACEPARENT = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 const PATH = `/metadata/annotations/${ANNOTATIONS.traceparent.replace('/', '~1')}`;
 
-/** The patch of a stamp, given what the row answers. */
+/** Returns the patch of the mutating webhook, given the controller's response. */
 async function patchOf(
   response: ReviewResponse,
   request: Partial<ReviewRequest> = {},
@@ -27,7 +27,7 @@ async function patchOf(
   return given?.allowed === true ? given.patch : 'refused';
 }
 
-it('what is created in a trace carries its place there', async () => {
+it('adds the traceparent annotation to an object that is created within a trace', async () => {
   const own = { op: 'add', path: PATH, value: TRACEPARENT };
   const first = { op: 'add' as const, path: '/metadata/annotations', value: {} };
   expect(await patchOf(allowed())).toEqual([first, own]);
@@ -36,7 +36,7 @@ it('what is created in a trace carries its place there', async () => {
   expect(await patchOf(allowed(), { object })).toEqual([own]);
 });
 
-it('what is changed, refused, or in no trace, does not', async () => {
+it('adds no traceparent on an update, on a rejection or outside a trace', async () => {
   expect(await patchOf(allowed(), { operation: 'UPDATE' })).toBeUndefined();
   const refusal = { allowed: false, code: 403, reason: 'R', message: 'm', causes: [], warnings: [] } as const;
   expect(await patchOf({ ...refusal, causes: [], warnings: [] })).toBe('refused');

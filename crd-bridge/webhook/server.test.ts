@@ -109,7 +109,7 @@ const response = ({ text }: Answer) =>
   ).response;
 
 describe('the server', () => {
-  it('answers 400, 404, 405 and 500 for what is no review, and goes on', async () => {
+  it('returns 400, 404, 405 and 500 for requests that it cannot review, and keeps serving', async () => {
     expect(await post('/validate', '{')).toMatchObject({
       status: 400,
       text: expect.stringContaining('JSON'),
@@ -125,14 +125,14 @@ describe('the server', () => {
     expect(response(await post('/validate', review({ spec: {} }))).allowed).toBe(false);
   });
 
-  it('cuts off what is too large, and goes on', async () => {
-    // Whether the client gets to read the answer depends on how much of its own it has still to send.
+  it('aborts an oversized request, and keeps serving', async () => {
+    // The client may not get to read the response, depending on how much of the request it still has to send.
     const large = await post('/validate', Buffer.alloc(17 * 1024 * 1024, ' ')).catch(() => ({ status: 413 }));
     expect(large.status).toBe(413);
     expect((await post('/validate', review({ spec: {} }))).status).toBe(200);
   });
 
-  it('refuses what is too deep or too large to be looked at', async () => {
+  it('rejects objects that are too deeply nested or too large to validate', async () => {
     const deep = `${'{"a":'.repeat(100_000)}1${'}'.repeat(100_000)}`;
     const text = review({ spec: '#' }).replace('"#"', deep);
     expect(response(await post('/validate', text)).status?.message).toMatch(/levels deep/);
@@ -140,11 +140,11 @@ describe('the server', () => {
     expect(wide.status?.message).toMatch(/more than 200000 values/);
   });
 
-  it('serves another certificate without a pause', async () => {
+  it('switches to a new certificate without interruption', async () => {
     const lifetimes = { servingMs: 3_600_000, authorityMs: 3_600_000 };
     const { material: next } = await renew(undefined, { hosts: ['127.0.0.1'], now: new Date(), lifetimes });
     server.setCertificate(next);
-    // Open connections go on; new ones need the new authority.
+    // Open connections keep working; new ones need the new CA.
     expect((await post('/validate', review({ spec: {} }))).status).toBe(200);
     agent.destroy();
     await expect(post('/validate', review({ spec: {} }))).rejects.toThrow(/certificate/);
@@ -152,7 +152,7 @@ describe('the server', () => {
     expect((await post('/validate', review({ spec: {} }))).status).toBe(200);
   });
 
-  it('answers any JSON, without a bug', async () => {
+  it('handles arbitrary JSON without an internal error', async () => {
     const before = errors.length;
     const json = fc.jsonValue({ maxDepth: 6 });
     const hostile = fc.oneof(json, fc.record({ spec: json }), fc.record({ metadata: json, spec: json }));

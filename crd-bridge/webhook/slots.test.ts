@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createSlots } from './slots.js';
 
-it('gives so many turns at once, the others in order as turns end', async () => {
+it('limits concurrent holders, and grants released slots in order', async () => {
   const slots = createSlots({ atOnce: 2, waiting: 5, timeoutMs: 5000 });
   const [first, second] = [await slots.take(), await slots.take()];
   const order: string[] = [];
@@ -16,7 +16,7 @@ it('gives so many turns at once, the others in order as turns end', async () => 
   await Promise.resolve();
   expect(order).toEqual([]);
   first?.();
-  // Ending a turn twice frees it once.
+  // Releasing a slot twice frees it only once.
   first?.();
   await third;
   expect(order).toEqual(['third']);
@@ -25,7 +25,7 @@ it('gives so many turns at once, the others in order as turns end', async () => 
   expect(order).toEqual(['third', 'fourth']);
 });
 
-it('turns away who would wait too long, or behind too many', async () => {
+it('rejects a caller if the wait times out or the queue is full', async () => {
   const slots = createSlots({ atOnce: 1, waiting: 1, timeoutMs: 10 });
   const first = await slots.take();
   const late = slots.take();

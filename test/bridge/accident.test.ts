@@ -1,4 +1,6 @@
-/** A failover never starts by accident, late or twice (docs/dev/contracts/plans.md#start), on the real servers. */
+/**
+ * A failover never starts accidentally, late or twice (docs/dev/contracts/plans.md#start). Runs against real servers.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
@@ -17,7 +19,7 @@ import { startReplica } from './replica.js';
 import type { Replica } from './replica.js';
 
 let stack: Stack;
-/** Where nobody is needed to let an execution in. */
+/** A namespace with admission disabled. */
 let unreviewed: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
@@ -49,7 +51,7 @@ const prune = async (execution: DRPlanExecution): Promise<void> => {
   await stack.kube.delete(keyOf(execution));
   await gone(execution);
 };
-/** What a backup holds of an object, and what comes of posting it again: a new uid, no status. */
+/** Recreates an object as a restore from backup would: with a new uid and no status. */
 const put = (object: DRPlanExecution): Promise<DRPlanExecution> => {
   const { resourceVersion: _, ...metadata } = object.metadata;
   return stack.kube.create<DRPlanExecution>({ ...object, metadata } as KubeObject);
@@ -75,12 +77,12 @@ const calledOnce = (name: string) =>
     (calls) => calls === 1,
   );
 
-/** Waits until an execution's deadline for its start is past; times of the API server are whole seconds. */
+/** Waits until an execution's start deadline has passed. API server timestamps have one-second resolution. */
 const over = (createdAt: string | undefined, seconds: number): Promise<void> =>
   sleep(Math.max(0, Date.parse(createdAt ?? '') + (seconds + 1) * 1000 - Date.now()));
 
-describe('an execution that was there before', () => {
-  it('never runs again from a backup, by its stamp or by what a restore tool has left on it [S5.11]', async () => {
+describe('a recreated execution', () => {
+  it('never runs again from a backup, detected by its stamp or by the labels of a restore tool [S5.11]', async () => {
     const plan = unique('restored');
     await stack.simplePlan(plan, [call(plan)]);
     const first = await stack.ended(await stack.execute(plan, { rerun: 'Allowed' }));
@@ -101,11 +103,11 @@ describe('an execution that was there before', () => {
     const { status } = await stack.getPlan(plan);
     expect(status?.currentExecution).toBeUndefined();
     expect(status?.executionHistory?.map(({ uid }) => uid)).toEqual([first.metadata.uid]);
-    // A copy is a record like any other, and can be thrown away.
+    // A copy can be deleted like any other execution.
     await prune(await stack.get(copies[0]!));
   });
 
-  it('is not run again when a GitOps tool prunes and re-creates it, and is by hand or under a new name [S5.12]', async () => {
+  it('does not run again when a GitOps tool recreates it, but does when created manually or renamed [S5.12]', async () => {
     const plan = unique('gitops');
     await stack.simplePlan(plan, [call(plan)]);
     const tracked = { name: plan, annotations: { [ARGO]: `shop:dr/DRPlanExecution:${plan}` } };
@@ -126,12 +128,12 @@ describe('an execution that was there before', () => {
     expect(recorder.of(`/${plan}`)).toHaveLength(3);
   });
 
-  it('under kubectl replace --force: what was read is a copy; what was written runs only where the plan allows [S5.11]', async () => {
+  it('is a copy under kubectl replace --force if it was exported, and otherwise runs only if the plan allows [S5.11]', async () => {
     const plan = unique('replaced');
     await stack.simplePlan(plan, [call(plan, '?delay=20000')]);
     const execution = await running(stack, await stack.execute(plan, {}, plan));
     await calledOnce(plan);
-    // Delete, wait until it is gone, post what was read before.
+    // Delete it, wait until it is gone, and recreate it from the earlier read.
     await prune(execution);
     expect(recorder.of(`/${plan}`)[0]?.aborted).toBe(true);
     const copy = await stack.ended(await put(execution));
@@ -154,8 +156,8 @@ describe('an execution that was there before', () => {
   });
 });
 
-describe('a namespace that is deleted', () => {
-  it('takes its live run with it: cancelled, settled, nothing left in Temporal [S5.38]', async () => {
+describe('deleting a namespace', () => {
+  it('cancels and settles its live run, and leaves nothing running in Temporal [S5.38]', async () => {
     const going = await openStack('going');
     const plan = unique('going');
     await going.simplePlan(plan, [call(plan, '?delay=30000')]);
@@ -175,10 +177,10 @@ describe('a namespace that is deleted', () => {
   });
 });
 
-describe('while the worker is away', () => {
+describe('while the worker is down', () => {
   afterEach(mend);
 
-  it('a run that nobody takes before its deadline does nothing when somebody does [S5.9]', async () => {
+  it('a run that is picked up after its deadline does nothing [S5.9]', async () => {
     const plan = unique('untaken');
     await stack.simplePlan(plan, [call(plan)]);
     await kill('worker');
@@ -195,7 +197,7 @@ describe('while the worker is away', () => {
   });
 });
 
-describe('while the bridge is away', () => {
+describe('while the bridge is down', () => {
   let replica: Replica | undefined;
   const left: DRPlanExecution[] = [];
   afterEach(async () => {
@@ -204,7 +206,7 @@ describe('while the bridge is away', () => {
     await mend();
   });
 
-  /** A run that goes on for a while, its bridge about to be killed. */
+  /** Starts a run that is still active when the test kills the bridge. */
   async function live(prefix: string, on = unreviewed): Promise<DRPlanExecution> {
     const plan = unique(prefix);
     await on.simplePlan(plan, [call(plan, '?delay=40000')]);
@@ -216,7 +218,7 @@ describe('while the bridge is away', () => {
   const workflowIdOf = ({ status }: DRPlanExecution): string => status?.temporal?.workflowId ?? '';
   const called = ({ spec }: DRPlanExecution) => recorder.of(`/${spec.planRef}`);
 
-  it('what came too late, was lost, or lost its object is told when it is back, and nothing starts [S5.9] [S5.15] [S5.44]', async () => {
+  it('late executions, lost runs and orphaned runs are handled when it returns, and nothing starts [S5.9] [S5.15] [S5.44]', async () => {
     const late = unique('late');
     await unreviewed.simplePlan(late, [call(late)]);
     const other = await openStack('terminating', { admission: 'disabled' });
@@ -236,7 +238,7 @@ describe('while the bridge is away', () => {
       args: [],
       memo: { namespace: unreviewed.namespace, name: 'nobody', uid: 'nobody' },
     });
-    // Temporal loses a run and all it knew of it; stages go with it.
+    // Temporal loses a run entirely, including its stage.
     for (const workflowId of [workflowIdOf(lost), `${workflowIdOf(lost)}/s0`]) {
       await stack.temporal.workflowService.deleteWorkflowExecution({
         namespace: servers.temporalNamespace,
@@ -254,7 +256,7 @@ describe('while the bridge is away', () => {
           ),
       (known) => !known,
     );
-    // Two objects vanish although a finalizer holds them; one comes back as a copy.
+    // Two objects are deleted despite their finalizer; one is restored as a copy.
     for (const execution of [orphan, replaced]) {
       await stack.kube.patch(keyOf(execution), { metadata: { finalizers: null } }, { kind: 'merge' });
       await prune(execution);
@@ -283,7 +285,7 @@ describe('while the bridge is away', () => {
         () => stack.temporal.workflow.getHandle(workflowIdOf(execution)).describe(),
         (run) => run.status.name !== 'RUNNING',
       );
-      // Cancelled, not terminated: it has settled what it had begun.
+      // The run was canceled, not terminated, so it has settled the actions that it started.
       expect(status.name).toBe('COMPLETED');
       expect(called(execution)).toMatchObject([{ aborted: true }]);
       const plan = await poll(
@@ -305,7 +307,7 @@ describe('while the bridge is away', () => {
     await heal();
   });
 
-  it('a bridge that comes back to another Temporal changes nothing, and goes on when it finds the right one [S5.15]', async () => {
+  it('a bridge that restarts on a different Temporal changes nothing, and resumes on the right one [S5.15]', async () => {
     const plan = unique('elsewhere');
     await unreviewed.simplePlan(plan, [call(plan, '?delay=9000')]);
     const execution = await running(unreviewed, await unreviewed.execute(plan));
@@ -319,7 +321,7 @@ describe('while the bridge is away', () => {
         (now) => condition(now, 'Progressing')?.reason === 'TemporalMismatch',
       );
       expect(moved.status?.phase).toBe('Running');
-      expect(condition(moved, 'Progressing')?.message).toContain('connect it to the recorded one');
+      expect(condition(moved, 'Progressing')?.message).toContain('connect the bridge to the recorded Temporal');
       const second = await unreviewed.ended(await unreviewed.execute(plan));
       expect(second.status).toMatchObject({ phase: 'Failed', reason: 'PlanBusy' });
       expect((await unreviewed.getPlan(plan)).status?.currentExecution?.uid).toBe(execution.metadata.uid);

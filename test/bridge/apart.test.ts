@@ -1,7 +1,6 @@
 /**
- * A bridge on a control plane and a Temporal of its own, which can be set and taken away as the shared ones cannot: it may
- * not act with its own rights, its Temporal dies, and its etcd is restored, and all of it is
- * taken away.
+ * A bridge with a dedicated control plane and Temporal, for scenarios that the shared servers cannot support: the
+ * bridge may not use its own permissions, Temporal crashes, etcd is restored, and Drover is uninstalled.
  */
 import { execFile } from 'node:child_process';
 import { cp, mkdtemp, rm } from 'node:fs/promises';
@@ -69,7 +68,7 @@ const execution = (name: string) => ({
 });
 
 describe('a plan', () => {
-  it('that names no account is not Ready, says what to do, and starts nothing [S1.5]', async () => {
+  it('without a service account is not Ready, reports the fix, and starts nothing [S1.5]', async () => {
     await stack.workflow('nobody', { actions: [http('a', 'http://127.0.0.1:9/')] });
     await stack.create({
       apiVersion: API_VERSION,
@@ -104,10 +103,10 @@ describe('a plan', () => {
 
 describe('drover uninstall', () => {
   it(
-    '[F11] notices a bridge that runs outside the cluster before anything is taken away',
+    'detects a bridge running outside the cluster before it removes anything',
     { tags: ['nightly'] },
     async () => {
-      // What a bridge does every 20 s, done more often.
+      // Renews the claim as a bridge does every 20 s, but more often.
       const words = createClaimWords({ kube: stack.kube, namespace: stack.namespace });
       let count = 0;
       const renew = async (): Promise<void> => {
@@ -120,7 +119,7 @@ describe('drover uninstall', () => {
         const refused = await drover('uninstall', '--yes');
         expect(refused).toMatchObject({ code: 3, out: '' });
         expect(refused.err).toContain(`a bridge is renewing ConfigMap ${stack.namespace}/drover-claim; nothing`);
-        expect(refused.err).toMatch(/stop it and the worker.*--ignore-bridge/s);
+        expect(refused.err).toMatch(/stop the bridge and worker.*--ignore-bridge/s);
         expect(await stack.getPlan('nobody')).toBeDefined();
         expect(await drover('uninstall', '--keep-kinds', '--ignore-bridge', '--yes')).toMatchObject({
           code: 0,
@@ -128,12 +127,12 @@ describe('drover uninstall', () => {
       } finally {
         clearInterval(renewing);
       }
-      // One that has ended says nothing more; its last word is waited for only while it may still be followed by another.
+      // A stopped bridge no longer renews the claim. The check waits only while another renewal could still arrive.
       let waits = 0;
       const look = (): Promise<string | undefined> =>
         findServingBridge(stack.kube, { claimLivesMs: 2000, onWait: () => (waits += 1) });
       expect(await poll(look, (found) => found === undefined)).toBeUndefined();
-      // Times of the API server are whole seconds.
+      // API server timestamps have one-second resolution.
       await sleep(1000);
       waits = 0;
       expect(await look()).toBeUndefined();
@@ -147,7 +146,7 @@ describe('drover uninstall', () => {
     },
   );
 
-  it('[F11] refuses what runs, cancels it when told to, and can leave the kinds to another controller [S5.40]', async () => {
+  it('refuses while runs are active, cancels them on request, and can keep the CRDs for another controller [S5.40]', async () => {
     await stack.simplePlan('ends', [http('a', 'http://127.0.0.1:9/')], {
       plan: { serviceAccountName: 'somebody' },
     });
@@ -166,7 +165,7 @@ describe('drover uninstall', () => {
     );
     expect(await stack.kube.get(webhook)).toBeDefined();
 
-    // No worker runs here: somebody releases the execution while its end is waited for.
+    // No worker runs here, so force-delete the execution while the command waits for it to finish.
     const uninstalling = drover('uninstall', '--keep-kinds', '--cancel-runs', '--yes');
     await stack.until(running, ({ metadata }) => metadata.annotations?.[ANNOTATIONS.cancel] === 'true');
     await stack.kube.patch(
@@ -177,14 +176,14 @@ describe('drover uninstall', () => {
     await stack.kube.delete(execution(running.metadata.name));
     const done = await uninstalling;
     expect(done).toMatchObject({ code: 0, out: expect.stringContaining('kubectl delete') as string });
-    expect(done.err).toContain('waiting for the end of 1');
+    expect(done.err).toContain('waiting for 1 to finish');
     expect(await stack.kube.get(webhook)).toBeUndefined();
     expect(await stack.getPlan('ends')).toBeDefined();
   });
 });
 
-describe('a deletion while Temporal is away', () => {
-  it('waits and says for what, until a person releases it [S5.36]', async () => {
+describe('a deletion while Temporal is down', () => {
+  it('waits and reports why until a user forces it [S5.36]', async () => {
     await stack.simplePlan('kept', [http('a', 'http://127.0.0.1:9/')], {
       plan: { serviceAccountName: 'somebody' },
     });
@@ -210,9 +209,9 @@ describe('a deletion while Temporal is away', () => {
   });
 });
 
-describe('a restore of etcd', () => {
+describe('an etcd restore', () => {
   it(
-    '[F25] ends in a fresh list, though the watch would go on from a version of the future [S6.19]',
+    'triggers a relist, although the watch would resume from a future resourceVersion [S6.19]',
     { tags: ['nightly'] },
     async () => {
       const { kube, namespace } = stack;
@@ -265,7 +264,7 @@ describe('a restore of etcd', () => {
 });
 
 describe('drover uninstall without a bridge', () => {
-  it('[F11] leaves nothing hanging [S5.40]', { tags: ['nightly'] }, async () => {
+  it('leaves nothing behind [S5.40]', { tags: ['nightly'] }, async () => {
     await replica?.stop();
     replica = undefined;
     const orphan = await stack.create<DRPlanExecution>({
@@ -279,7 +278,7 @@ describe('drover uninstall without a bridge', () => {
     });
     const task = { apiVersion: 'iac.drover.dev/v1alpha1', kind: 'RunTask' };
     const place = { namespace: stack.namespace, name: 'kept' };
-    // It comes when the command has looked already, and waits for the run.
+    // The RunTask is created after the command's first check, while it waits for the run.
     const uninstalling = drover('uninstall', '--cancel-runs', '--timeout', '5', '--abandon-runs', '--yes');
     await stack.until(orphan, ({ metadata }) => metadata.annotations?.[ANNOTATIONS.cancel] === 'true');
     await stack.kube.create({
@@ -289,7 +288,7 @@ describe('drover uninstall without a bridge', () => {
     });
     expect(await uninstalling).toMatchObject({
       code: 0,
-      err: expect.stringContaining('kept: the kinds of iac.drover.dev, which have objects') as string,
+      err: expect.stringContaining('kept: the CRDs of iac.drover.dev, whose objects will no longer be reconciled') as string,
     });
     const kindsOf = async (group: string): Promise<unknown[]> =>
       (
@@ -305,29 +304,29 @@ describe('drover uninstall without a bridge', () => {
       { labelSelector: LABELS.snapshot },
     );
     expect(revisions.items).toEqual([]);
-    // Nothing is left to take away, and that is no error.
+    // Uninstalling again is not an error.
     expect(await drover('uninstall', '--yes')).toMatchObject({ code: 0 });
 
-    // All programs run and answer.
+    // All processes are still running and reachable.
     const status = await drover('status', '--data-dir', options.dataDir);
     expect(status).toMatchObject({
       code: 3,
       out: expect.stringMatching(
         new RegExp(
-          `^Kinds: +not installed: drplanexecutions\\.${GROUP}, .*drworkflows\\.${GROUP}, .*workspaces\\.iac\\.drover\\.dev$`,
+          `^CRDs: +not installed: drplanexecutions\\.${GROUP}, .*drworkflows\\.${GROUP}, .*workspaces\\.iac\\.drover\\.dev$`,
           'm',
         ),
       ) as string,
       err: expect.stringMatching(/next: .* up .*after an uninstall.* down /s) as string,
     });
-    expect(status.out).not.toMatch(/silent|died/);
+    expect(status.out).not.toMatch(/unreachable|died/);
     expect(await drover('doctor', '--data-dir', options.dataDir)).toMatchObject({
       code: 3,
       out: expect.stringMatching(
-        / kinds +not installed: .*\n +to have them again, run "drover up"/,
+        / kinds +not installed: .*\n +to reinstall them, run "drover up"/,
       ) as string,
     });
     await up(options);
-    expect((await drover('status', '--data-dir', options.dataDir)).out).toMatch(/^Kinds: +installed$/m);
+    expect((await drover('status', '--data-dir', options.dataDir)).out).toMatch(/^CRDs: +installed$/m);
   });
 });

@@ -1,4 +1,7 @@
-/** Updates that carry less than a whole stage: what changed, or that all was told (S6.5). */
+/**
+ * Updates that carry less than a whole stage: only the changes, or a flag that the details were already mirrored
+ * (S6.5).
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecutionStatus, StageStatus } from '../../api/plan/types.js';
@@ -26,7 +29,7 @@ const update = (sequence: number, more: Partial<MirrorUpdate>): MirrorUpdate => 
 });
 
 describe('applyMirror', () => {
-  it('arrives by changes alone at the state that the stage is in [S6.5]', () => {
+  it('reaches the current state of a stage from incremental changes alone [S6.5]', () => {
     const step = fc.record({
       workflow: fc.nat(1),
       action: fc.option(fc.nat(2), { nil: undefined }),
@@ -41,7 +44,7 @@ describe('applyMirror', () => {
         let sequence = 0;
         const tell = (): void => {
           sequence += 1;
-          // What travels is a copy, as it is through Temporal.
+          // Serialize the update, as Temporal does.
           const entry = JSON.parse(JSON.stringify(changes.take())) as MirrorUpdate['stages'][number];
           status = applyMirror(status, update(sequence, { stages: [entry] }), now) ?? status;
         };
@@ -60,7 +63,7 @@ describe('applyMirror', () => {
     );
   });
 
-  it('keeps the detail that is told already when the run says how the stage ended', () => {
+  it('keeps the mirrored details when the run reports the result of the stage', () => {
     const detailed = fresh();
     const { workflowExecutions, ...shell } = detailed;
     const next = applyMirror(

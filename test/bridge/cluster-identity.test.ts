@@ -1,4 +1,4 @@
-/** Two installations that were restored from one backup of etcd, on the real servers. */
+/** Two installations restored from the same etcd backup. Runs against real servers. */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** A program of an installation whose cluster does not remember what stands in Temporal. */
+/** Starts a component of a second installation, whose cluster has no record of the claim in Temporal. */
 async function startStranger(program: 'crd-bridge' | 'worker'): Promise<string> {
   const port = await freePort();
   const folder = await mkdtemp(join(tmpdir(), 'drover-stranger-'));
@@ -56,17 +56,17 @@ const readiness = async (at: string): Promise<string> => {
   return body.text();
 };
 
-it('[F25] the second says ClusterIdentityTaken, is not ready and takes no tasks [S6.18]', async () => {
+it('the second installation reports ClusterIdentityTaken, is not ready and polls for no tasks [S6.18]', async () => {
   const bridge = await startStranger('crd-bridge');
   const waiting = (at: string): Promise<string> =>
     poll(
       () => readiness(at).catch(() => ''),
       (text) => text.includes('ClusterIdentityTaken'),
     );
-  expect(await waiting(bridge)).toMatch(/restored from the same backup.*Stop the other one/s);
+  expect(await waiting(bridge)).toMatch(/restored from the same etcd backup.*Stop the other installation/s);
   const worker = await startStranger('worker');
   await waiting(worker);
-  // Nothing is half installed: neither a claim nor keys.
+  // Nothing is partially installed: there is no claim and there are no keys.
   const { namespace } = stack;
   expect(await stack.kube.get({ ...key, namespace })).toBeUndefined();
   expect(
@@ -86,7 +86,7 @@ it('[F25] the second says ClusterIdentityTaken, is not ready and takes no tasks 
 
 const key = { apiVersion: 'v1', kind: 'ConfigMap', name: CLAIM_CONFIG_MAP };
 
-it('[F25] words are kept in a ConfigMap and as the note of a paused Schedule', async () => {
+it('stores claim tokens in a ConfigMap and in the note of a paused Schedule', async () => {
   const cluster = unique('c');
   const claim = (namespace: string, renews = true) =>
     createClusterClaim({
@@ -104,7 +104,7 @@ it('[F25] words are kept in a ConfigMap and as the note of a paused Schedule', a
   expect(state).toMatchObject({ paused: true, note: stored?.data.words.split(' ')[0]?.split('/')[1] });
   expect(stored?.data.words.split(' ')).toHaveLength(REMEMBERED_WORDS);
   expect(info.nextActionTimes).toEqual([]);
-  // Another replica, and a worker, of the same installation.
+  // Another replica and a worker of the same installation.
   expect(await claim(stack.namespace).look()).toEqual({ kind: 'held' });
   expect(await claim(stack.namespace, false).look()).toEqual({ kind: 'held' });
   const other = claim('default');

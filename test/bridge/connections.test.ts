@@ -44,10 +44,10 @@ afterAll(() => {
 
 const read = () => kube.get({ apiVersion: 'v1', kind: 'Namespace', name: 'default' });
 
-it('a connection to the API server is kept for the next burst, and replaced when it has broken', async () => {
+it('reuses an idle connection to the API server, and replaces a broken one', async () => {
   await read();
   const before = accepted.length;
-  // Longer than HTTP clients keep a connection by themselves.
+  // Longer than the default keep-alive timeout of HTTP clients.
   await sleep(6000);
   await read();
   expect(accepted).toHaveLength(before);

@@ -1,4 +1,4 @@
-/** What a bridge does where the cluster is not as it needs it: definitions of another release, another installation. */
+/** How a bridge handles CRDs from another release, and a second installation in the cluster. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { GROUP } from '../../api/core/group.js';
 import { drover } from '../support/drover.js';
@@ -19,7 +19,7 @@ beforeAll(async () => {
     startRecorder(),
   ]);
   await stack.simplePlan('plan', [http('a', `${recorder.url}/a`)]);
-  // The one that looks every half second is alone.
+  // Make the replica that checks every 500 ms the only bridge.
   await kill('bridge');
   replica = await startReplica({ flags: ['--previous-controller-check=500ms'] });
 });
@@ -50,18 +50,18 @@ const read = async (plural: string, part: 'spec' | 'status', field: string): Pro
 const missing = (): Promise<string> => Promise.resolve(replica.bridge.notReady().join('\n'));
 const isReady = () => poll(missing, (text) => text === '');
 
-it('begins nothing while definitions are older than it and would lose what it writes, and goes on by itself [S6.23]', async () => {
+it('starts nothing while older CRDs would drop status fields, and resumes automatically [S6.23]', async () => {
   await isReady();
   const field = await read('drplanexecutions', 'status', 'undone');
   await change('drplanexecutions', { op: 'remove', path: `${schema}/status/properties/undone` });
   try {
     expect(await poll(missing, (text) => text.includes('older than this bridge'))).toMatch(
-      /DRPlanExecution lacks status\.undone; apply those of this release: kubectl apply --server-side/,
+      /DRPlanExecution lacks status\.undone; apply the CRDs of this release: kubectl apply --server-side/,
     );
     const execution = await stack.execute('plan');
     const check = await drover('upgrade', '--check');
     expect(check.out).toMatch(/DRPlanExecution +older +lacks status\.undone/);
-    expect(check.out).toMatch(/bring the definitions up to date before the programs/);
+    expect(check.out).toMatch(/update the CRDs before the components/);
     expect((await stack.get(execution)).status?.temporal).toBeUndefined();
     await change('drplanexecutions', { op: 'add', path: `${schema}/status/properties/undone`, value: field });
     expect((await stack.ended(execution)).status?.phase).toBe('Succeeded');
@@ -70,7 +70,7 @@ it('begins nothing while definitions are older than it and would lose what it wr
   }
 });
 
-it('works on with definitions that are newer, and with older ones that only lack what people write [S6.23]', async () => {
+it('keeps working with newer CRDs, and with older ones that lack only user-written fields [S6.23]', async () => {
   await isReady();
   const field = await read('drplans', 'spec', 'description');
   await change('drplans', { op: 'remove', path: `${schema}/spec/properties/description` });
@@ -93,7 +93,7 @@ it('works on with definitions that are newer, and with older ones that only lack
   }
 });
 
-it('begins nothing beside an installation that was there first [S6.24]', async () => {
+it('starts nothing while an earlier installation exists [S6.24]', async () => {
   await isReady();
   const labels = { 'app.kubernetes.io/name': 'drover', 'app.kubernetes.io/component': 'bridge' };
   const { namespace } = stack;
@@ -108,7 +108,7 @@ it('begins nothing beside an installation that was there first [S6.24]', async (
     },
   });
   expect(await poll(missing, (text) => text.includes('another Drover'))).toContain(
-    `Deployment ${namespace}/${name}: a cluster has one`,
+    `(Deployment ${namespace}/${name}), and one installation serves all namespaces`,
   );
   const execution = await stack.execute('plan', { rerun: 'Allowed' });
   await stack.kube.delete({ apiVersion: 'apps/v1', kind: 'Deployment', namespace, name });

@@ -1,4 +1,4 @@
-/** Two or more replicas over one world: a test decides what each of their caches has seen. */
+/** Bridge replicas that share one set of fake servers. The test controls what each replica's caches have seen. */
 import { API_VERSION } from '../../../api/core/group.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { createSealer, newSealKey, parseSealKeys } from '../../../api/core/seal.js';
@@ -27,23 +27,21 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import { NAMESPACE } from './world.js';
 import type { World } from './world.js';
 
-/**
- * One replica. Its caches know what it has written itself and what `sync` has shown them; at first, that is everything.
- */
+/** One replica. Its caches hold its own writes and whatever `sync` has loaded. By default they start up to date. */
 export interface Replica {
   deps: DrDeps;
   clock: { now: number };
   kind: RunKind<CachedExecution>;
   mirror: FormerMirror;
-  /** Shows the caches what the API server has. */
+  /** Loads the current objects from the API server into the caches. */
   sync(): void;
-  /** Looks at the execution as the cache has it. */
+  /** Reconciles the cached copy of the execution. */
   reconcile(): Promise<number | undefined>;
   reconcilePlan(): Promise<number | undefined>;
   cached(): CachedExecution;
 }
 
-/** A replica; caches that are `empty` have not even seen the objects that existed before. */
+/** Creates a replica. With `empty`, its caches start without the existing objects. */
 export function createReplica(
   world: World,
   temporal: Partial<DrDeps['temporal']> = {},
@@ -66,7 +64,7 @@ export function createReplica(
   const plans = createPlanKind(deps, createWorkflowKind(deps));
   const cached = (): CachedExecution => {
     const execution = caches.executions.get(NAMESPACE, 'e');
-    if (execution === undefined) throw new Error('the cache does not know the execution');
+    if (execution === undefined) throw new Error('the execution is not in the cache');
     return execution;
   };
   const sync = (): void => {
@@ -89,14 +87,14 @@ export function createReplica(
     reconcile: () => controller.reconcile(cached()),
     reconcilePlan: () => {
       const plan = caches.plans.get(NAMESPACE, 'p');
-      if (plan === undefined) throw new Error('the cache does not know the plan');
+      if (plan === undefined) throw new Error('the plan is not in the cache');
       return plans.reconcile(plan);
     },
     cached,
   };
 }
 
-/** All replicas hold it. */
+/** Shared by all replicas. */
 const SEAL_KEY = newSealKey(new Date());
 const ignore = (): void => undefined;
 
@@ -113,7 +111,7 @@ function depsOf(world: World, temporal: Partial<DrDeps['temporal']>): DrDeps {
     events: { record: ignore, flush: () => Promise.resolve() },
     writer: createStatusWriter(kube, ignore),
     mutex: createKeyedMutex(),
-    // Which Temporal answers depends on the replica that asks.
+    // Each replica can be connected to a different Temporal.
     runs: { ...world.runs, where: () => Promise.resolve(where) },
     sealer: createSealer({ current: () => keys, again: () => Promise.resolve(keys) }),
     snapshots: createSnapshotStore(kube, ignore),
@@ -145,13 +143,13 @@ function depsOf(world: World, temporal: Partial<DrDeps['temporal']>): DrDeps {
   };
 }
 
-/** How runs of the previous release report: without an envelope, with everything in the update itself. */
+/** The update format of the previous release, which has no envelope. */
 export interface FormerMirror {
   mirror(update: MirrorUpdate): Promise<unknown>;
   finish(update: FinishUpdate): Promise<void>;
 }
 
-/** The activities by which runs write to status, called by the run's own workflow with what the bridge has sealed. */
+/** Creates the mirror activities, called as the run's own workflow with an identity that the bridge has sealed. */
 export function speaksItself(deps: DrDeps): FormerMirror {
   const asking = { workflowId: '', runId: 'r1' };
   const vouching = createBridgeVouching({ ...deps, caller: () => asking, show: () => Promise.resolve() });

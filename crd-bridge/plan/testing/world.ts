@@ -1,6 +1,6 @@
 /**
- * One API server and one Temporal, both in memory, so that a test decides what happens between two requests. The
- * interleavings that matter are a few milliseconds wide: no real server can be made to show them on purpose.
+ * An in-memory API server and Temporal, which let a test control what happens between two requests. The races that
+ * matter are only a few milliseconds wide, so they cannot be reproduced reliably on real servers.
  */
 import { API_VERSION } from '../../../api/core/group.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/types.js';
@@ -26,16 +26,16 @@ export interface World {
   put<T>(object: T): T;
   read<T>(kind: string, name: string, namespace?: string): T;
   remove(kind: string, name: string): void;
-  /** Does something just before the next request of this kind about an object or run whose key starts with `of`. */
+  /** Runs `work` just before the next such request for an object or run whose key starts with `of`. */
   once(request: Request, of: string, work: () => unknown): void;
   execution(): DRPlanExecution;
   plan(): DRPlan;
 }
 
 /**
- * A world with nothing in it.
+ * Creates an empty API server and Temporal.
  *
- * @param options.aheadMs how far the clock of the API server is ahead of the one that replicas have
+ * @param options.aheadMs how far the API server's clock is ahead of the replicas' clock
  */
 export function createWorld({ aheadMs = 0 }: { aheadMs?: number } = {}): World {
   const store = createStore();
@@ -62,7 +62,7 @@ export function createWorld({ aheadMs = 0 }: { aheadMs?: number } = {}): World {
 const keyOf = (key: { kind?: string; namespace?: string; name: string }): string =>
   `${key.kind} ${key.namespace ?? NAMESPACE}/${key.name}`;
 
-/** Objects by key; what goes in and comes out are copies. */
+/** Objects by key. They are copied on every read and write. */
 interface Store {
   put: <T = KubeObject>(object: T) => T;
   get: (key: string) => KubeObject | undefined;
@@ -72,7 +72,7 @@ interface Store {
 function createStore(): Store {
   const objects = new Map<string, KubeObject>();
   let version = 100;
-  // What the API server keeps is JSON, and this is far quicker than a structured clone.
+  // The API server stores JSON, and a JSON round trip is much faster than `structuredClone`.
   const copy = <T>(value: T): T => (value === undefined ? value : (JSON.parse(JSON.stringify(value)) as T));
   return {
     put<T = KubeObject>(object: T): T {
@@ -89,7 +89,7 @@ function createStore(): Store {
   };
 }
 
-/** Runs, once, what a test has put before a request of this kind. */
+/** Runs the hook that a test registered for a request, at most once. */
 type Before = (request: Request, of: string) => Promise<void>;
 
 function createInterruptions(): { before: Before; once: World['once'] } {
@@ -168,13 +168,13 @@ function createTemporal(before: Before): Pick<World, 'runs' | 'runsById' | 'sign
     },
     progress: () => Promise.resolve(undefined),
     result: () => Promise.reject(new Error('no result')),
-    // Runs are not reset here, and have no stages.
+    // Fake runs are never reset and have no stages.
     origins: {
       of: ({ runId }) => Promise.resolve({ firstRunId: runId }),
       areOneChain: (a, b) => Promise.resolve(a.runId === b.runId),
       newestChild: () => Promise.resolve(undefined),
     },
-    // What they were given is not kept.
+    // Workflow inputs are not stored.
     input: () => Promise.resolve(undefined),
   };
   return { runs: runs as Runs, runsById, signals };
@@ -192,7 +192,7 @@ function apply(target: KubeObject, operation: PatchOperation): void {
   else parent[last] = structuredClone(operation.value);
 }
 
-/** A valid workflow, its plan, and an execution of it that nobody has seen yet. */
+/** Stores a valid workflow, its plan, and an execution that has not been reconciled yet. */
 export function populate(world: World, execution: Partial<DRPlanExecution['metadata']> = {}): void {
   world.put(workflow('http://127.0.0.1:1/one'));
   world.put({
@@ -217,7 +217,7 @@ export function populate(world: World, execution: Partial<DRPlanExecution['metad
   });
 }
 
-/** The workflow of {@link populate}. */
+/** Builds the workflow that {@link populate} stores. */
 export const workflow = (url: string, generation = 1): DRWorkflow => ({
   apiVersion: API_VERSION,
   kind: 'DRWorkflow',
