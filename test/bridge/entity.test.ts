@@ -1,4 +1,4 @@
-/** The life of an entity, by a small kind of its own, on the real API server and the real Temporal. */
+/** The entity lifecycle, tested with a small dedicated kind against a real API server and Temporal. */
 import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -125,7 +125,7 @@ const shines =
     status?.phase === 'Shining' && status.level === level;
 const handleOf = (found: Beacon) => stack.temporal.workflow.getHandle(found.status?.epoch?.workflowId ?? '');
 
-it('is looked after from its creation by one workflow, though two bridges see it', async () => {
+it('is managed by a single workflow from creation, although two bridges see it', async () => {
   const found = await until(await light(), shines('low'));
   expect(found.status).toMatchObject({ colour: 'red', observedGeneration: 1, requestedBy: 'somebody' });
   expect(found.metadata.finalizers).toEqual([`${BEACON_GROUP}/beacon`]);
@@ -138,7 +138,7 @@ it('is looked after from its creation by one workflow, though two bridges see it
   expect(found.status?.epoch?.firstRunId).toBe(raw.workflowExecutionInfo?.firstRunId);
 });
 
-it('hears of a new spec with its generation, and records what its kind lets it write', async () => {
+it('receives a new spec with its generation, and writes only what its kind allows', async () => {
   const name = await light();
   await until(name, shines('low'));
   await stack.kube.patch(keyOf(name), { spec: { colour: 'green' } }, { kind: 'merge' });
@@ -148,7 +148,7 @@ it('hears of a new spec with its generation, and records what its kind lets it w
   expect(found.metadata.annotations).not.toHaveProperty('not.allowed/here');
 });
 
-it('is woken by what it watches, and waits for it without a slot', async () => {
+it('is refreshed when a watched object changes, and holds no activity slot while waiting', async () => {
   const name = await light();
   await until(name, shines('low'));
   const before = reads;
@@ -157,7 +157,7 @@ it('is woken by what it watches, and waits for it without a slot', async () => {
   expect(reads - before).toBeLessThan(6);
 });
 
-it('continues as new, and goes on where it was', async () => {
+it('continues as new and keeps its state', async () => {
   const name = await light();
   const first = await until(name, shines('low'));
   for (let turn = 1; turn <= 30; turn += 1) {
@@ -170,7 +170,7 @@ it('continues as new, and goes on where it was', async () => {
   expect(found.status?.runId).not.toBe(first.status?.runId);
 });
 
-it('is taken over by the next epoch when its workflow is ended from outside', async () => {
+it('is taken over by the next epoch when its workflow is terminated externally', async () => {
   const name = await light();
   const first = await until(name, shines('low'));
   await handleOf(first).terminate('a test');
@@ -191,7 +191,7 @@ it('is taken over by the next epoch when Temporal has lost it', async () => {
   expect(found.status?.epoch?.epoch).toBe(2);
 });
 
-it('is retired when it is deleted: its workflow takes the finalizer off and ends', async () => {
+it('is retired on deletion: its workflow removes the finalizer and ends', async () => {
   const name = await light();
   const found = await until(name, shines('low'));
   await stack.kube.delete(keyOf(name));
@@ -215,7 +215,7 @@ it('is retired by the next epoch when its workflow is gone', async () => {
   expect(await stack.temporal.workflow.getHandle(next).result()).toEqual({ kind: 'retired' });
 });
 
-it('may end by itself: then nobody looks after it, and it can be deleted', async () => {
+it('can end itself, after which it is no longer managed and can be deleted', async () => {
   const name = await light({ endsAt: 'high' });
   await until(name, shines('low'));
   await setLevel(name, 'high');
@@ -231,7 +231,7 @@ it('may end by itself: then nobody looks after it, and it can be deleted', async
   );
 });
 
-it('speaks for nobody when its input was copied and started again', async () => {
+it('does not accept a workflow that was restarted with a copy of its input', async () => {
   const name = await light();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);
@@ -246,12 +246,12 @@ it('speaks for nobody when its input was copied and started again', async () => 
     args: [input],
   });
   await setLevel(name, 'forged');
-  // The bridge does not take the stranger for its own: another epoch looks after the object.
+  // The bridge does not adopt the foreign workflow; a new epoch manages the object.
   const after = await until(name, shines('forged'));
   expect(after.status?.epoch?.epoch).toBe(2);
 });
 
-it('heeds no signal that the bridge has not sent, whatever is in it [F17]', async () => {
+it('ignores signals that the bridge did not send, whatever their payload', async () => {
   const name = await light();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);
@@ -271,7 +271,7 @@ it('heeds no signal that the bridge has not sent, whatever is in it [F17]', asyn
   expect(after.metadata.finalizers).toEqual([`${BEACON_GROUP}/beacon`]);
 });
 
-it('passes over an epoch whose workflow id a stranger has taken, and says so [F17]', async () => {
+it('skips an epoch whose workflow id a foreign workflow has taken, and reports it', async () => {
   const name = await light();
   const found = await until(name, shines('low'));
   const next = (found.status?.epoch?.workflowId ?? '').replace(/\/1$/, '/2');
@@ -308,7 +308,7 @@ const reset = async (found: Beacon): Promise<void> => {
   });
 };
 
-it('goes on after a reset, and its status with it', async () => {
+it('continues after a reset and keeps updating its status', async () => {
   const name = await light();
   const found = await until(name, shines('low'));
   await setLevel(name, 'high');
@@ -320,7 +320,7 @@ it('goes on after a reset, and its status with it', async () => {
   expect(after.status?.runId).not.toBe(found.status?.runId);
 });
 
-it('of an epoch that is over does nothing when somebody resets it [F17]', async () => {
+it('does nothing when a superseded epoch is reset', async () => {
   const name = await light();
   const found = await until(name, shines('low'));
   await handleOf(found).terminate('a test');
@@ -328,12 +328,12 @@ it('of an epoch that is over does nothing when somebody resets it [F17]', async 
   const after = await until(name, (now) => shines('high')(now) && now.status?.epoch?.epoch === 2);
   await reset(found);
   await expect(handleOf(found).result()).rejects.toMatchObject({
-    cause: { cause: { type: 'NotSealed', message: expect.stringContaining('epoch 1 is over') } },
+    cause: { cause: { type: 'NotSealed', message: expect.stringContaining('epoch 1 has been superseded') } },
   });
   expect((await read(name))?.status?.runId).toBe(after.status?.runId);
 });
 
-it('that claims to continue another but was started by hand ends at once [F17]', async () => {
+it('fails immediately if a manually started workflow claims to continue another', async () => {
   const name = await light();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);

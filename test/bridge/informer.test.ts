@@ -48,7 +48,7 @@ const seen = (name: string, value: string | undefined) =>
     (found) => found?.data?.value === value,
   );
 
-it('holds what was there, and follows what comes, changes and goes', async () => {
+it('caches existing objects, and tracks creations, updates and deletions', async () => {
   expect(cached('before')).toMatchObject({ kind: 'ConfigMap', data: { value: 'x' } });
   await write('later', '1');
   await seen('later', '1');
@@ -63,7 +63,7 @@ it('holds what was there, and follows what comes, changes and goes', async () =>
   expect(story.map((change) => change.kind)).toEqual(['set', 'set', 'gone']);
 });
 
-it('sees an own write at once, tells it once, and never goes back to an older state', async () => {
+it('shows its own write immediately, emits it once, and never reverts to an older version', async () => {
   const first = await write('own', '1');
   await seen('own', '1');
   const second = await write('own', '2');
@@ -76,7 +76,7 @@ it('sees an own write at once, tells it once, and never goes back to an older st
   expect(changes.filter((change) => change.object.metadata.name === 'own')).toHaveLength(2);
 });
 
-it('does not bring back what is deleted when the answer of a write comes late', async () => {
+it('does not resurrect a deleted object when a write response arrives late', async () => {
   const late = await write('ghost', '1');
   await seen('ghost', '1');
   await stack.kube.delete(key('ghost'));
@@ -88,7 +88,7 @@ it('does not bring back what is deleted when the answer of a write comes late', 
   expect(cached('ghost')).toBeUndefined();
 });
 
-it('takes an object of the same name for another one', async () => {
+it('treats a recreated object with the same name as a different object', async () => {
   const first = await write('twin', '1');
   await seen('twin', '1');
   await stack.kube.delete(key('twin'));
@@ -103,13 +103,13 @@ it('takes an object of the same name for another one', async () => {
   ]);
 });
 
-/** An informer of this file's namespace behind a proxy that can lose events, with its story. */
+/** Runs `work` with an informer for this file's namespace, behind a proxy that can drop watch events. */
 async function behindProxy(
   options: { check?: CacheCheck; labelSelector?: string },
   work: (it: {
     proxy: KubeProxy;
     informer: Informer<ConfigMap>;
-    /** What was told of an object: its value, or that it is gone. */
+    /** The changes emitted for an object: its values, with undefined for a deletion. */
     story: (name: string) => (string | undefined)[];
   }) => Promise<void>,
 ): Promise<void> {
@@ -122,7 +122,7 @@ async function behindProxy(
   });
   const authenticate = () => Promise.resolve({ headers: {}, dispatcher: undefined });
   const direct = createEndpointClient({ server: proxy.url, authenticate });
-  // Only what this file does is to be swallowed.
+  // Restrict the informer to this namespace, so that only this file's events are dropped.
   const kube: KubeClient = {
     ...direct,
     watch: (type, more) => direct.watch(type, { ...more, namespace: stack.namespace }),
@@ -152,7 +152,7 @@ async function behindProxy(
   }
 }
 
-it('finds out by itself what a watch has lost without breaking off, and tells it once', async () => {
+it('detects events that an unbroken watch has lost, and emits each once', async () => {
   const repairs: string[] = [];
   const check = { everyMs: 1000, graceMs: 500, onRepair: (all: readonly string[]) => repairs.push(...all) };
   await behindProxy({ check }, async ({ proxy, informer: lossy, story }) => {
@@ -174,7 +174,7 @@ it('finds out by itself what a watch has lost without breaking off, and tells it
     await is('new', '2');
     await lose(() => stack.kube.delete(key('doomed')));
     await is('doomed', undefined);
-    // The watch itself goes on.
+    // The watch itself keeps working.
     await write('after', '1');
     await is('after', '1');
 
@@ -185,7 +185,7 @@ it('finds out by itself what a watch has lost without breaking off, and tells it
   });
 });
 
-it('finds out that the last object is gone', async () => {
+it('detects the lost deletion of the last object', async () => {
   const check = { everyMs: 500, graceMs: 200 };
   const set = (value: string) =>
     stack.kube.patch(
@@ -205,7 +205,7 @@ it('finds out that the last object is gone', async () => {
         () => Promise.resolve(lossy.get(stack.namespace, 'alone')),
         (found) => found?.data?.value === value,
       );
-    // Told by the watch, which is there therefore.
+    // This change arrives through the watch, which proves that the watch is established.
     await set('2');
     await is('2');
     expect(proxy.strikeWatches({ kind: 'swallow' })).toBe(1);
@@ -215,7 +215,7 @@ it('finds out that the last object is gone', async () => {
   });
 });
 
-it('takes back an object that comes to match its selector again', async () => {
+it('re-adds an object that matches its selector again', async () => {
   const label = (value: string | null) =>
     stack.kube.patch(key('labelled'), { metadata: { labels: { wanted: value } } }, { kind: 'merge' });
   await write('labelled', '1');

@@ -17,7 +17,7 @@ let replica: Replica;
 
 beforeAll(async () => {
   [stack, recorder, replica] = await Promise.all([
-    // What the bridge itself makes of objects that admission would refuse.
+    // Tests how the bridge itself handles objects that admission would reject.
     openStack('bridge', { admission: 'disabled' }),
     startRecorder(),
     startReplica(),
@@ -46,7 +46,7 @@ const running = (execution: DRPlanExecution) =>
   stack.until(execution, (now) => now.status?.stageStatuses?.[0]?.phase === 'Running');
 
 describe('the plan of an execution', () => {
-  it('goes to one of several executions created at once; the others name the holder [SEC12] [S5.4]', async () => {
+  it('is locked by one of several concurrent executions, and the others name the holder [SEC12] [S5.4]', async () => {
     const plan = unique('race');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?held`)]);
     const created = await Promise.all([1, 2, 3, 4].map((n) => stack.execute(plan, {}, `${plan}-${n}`)));
@@ -98,7 +98,7 @@ describe('the plan of an execution', () => {
     expect(again.status).toMatchObject({ phase: 'Failed', reason: 'AlreadyReverted' });
   });
 
-  it('stays Executed when a failed rerun is reverted, and is undone as the account that acted', async () => {
+  it('stays Executed when a failed rerun is reverted, and is undone as the account that ran it', async () => {
     const plan = unique('partly');
     const call = http('call', `${recorder.url}/${plan}`, {
       rollback: { http: { url: `${recorder.url}/${plan}/undo`, method: 'POST' } },
@@ -126,7 +126,7 @@ describe('the plan of an execution', () => {
       namespace: stack.namespace,
       name: undone.status?.snapshotRef?.name ?? '',
     });
-    // It belongs to nobody, and tells when it was last used.
+    // The snapshot has no owner, and records when it was last used.
     expect(revision?.metadata.ownerReferences).toBeUndefined();
     expect(revision?.metadata.annotations?.[ANNOTATIONS.used]).toMatch(/^20.*Z$/);
     expect((await stack.getPlan(plan)).status).toMatchObject({
@@ -143,7 +143,7 @@ describe('the plan of an execution', () => {
     expect(input.run.serviceAccountName).toBe('first');
   });
 
-  it('is undone by its marks where the status has no room for what it has written', async () => {
+  it('is undone using the marks on objects if the outputs did not fit in the status', async () => {
     const plan = unique('marks');
     const configMap = (name: string) => ({
       apiVersion: 'v1',
@@ -184,7 +184,7 @@ describe('the plan of an execution', () => {
     expect(await stack.kube.get(configMap(changed))).toMatchObject({ data: { key: 'before' } });
   });
 
-  it('keeps being Executed while it is Invalid [S5.26]', async () => {
+  it('remembers that it was Executed while it is Invalid [S5.26]', async () => {
     const plan = unique('invalid');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}`)]);
     await stack.ended(await stack.execute(plan));
@@ -206,13 +206,13 @@ describe('the plan of an execution', () => {
 });
 
 describe('an execution that must not start', () => {
-  it('says that there is no plan', async () => {
+  it('reports that its plan does not exist', async () => {
     const ended = await stack.ended(await stack.execute('nowhere'));
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'PlanNotFound' });
     expect(condition(ended, 'Finished')).toMatchObject({ status: 'True' });
   });
 
-  it('is Failed RestoredCopy when it carries the stamp of another, and keeps that stamp [S5.11]', async () => {
+  it('fails with RestoredCopy if it has the stamp of another object, and keeps that stamp [S5.11]', async () => {
     const plan = unique('restored');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}`)]);
     const copy = await stack.create<DRPlanExecution>({
@@ -228,7 +228,7 @@ describe('an execution that must not start', () => {
     expect(recorder.of(`/${plan}`)).toHaveLength(0);
   });
 
-  it('is Cancelled at once when it is created with the cancel annotation [S5.31]', async () => {
+  it('is Cancelled immediately if it is created with the cancel annotation [S5.31]', async () => {
     const plan = unique('early');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}`)]);
     const execution = await stack.create<DRPlanExecution>({
@@ -244,7 +244,7 @@ describe('an execution that must not start', () => {
     expect(recorder.of(`/${plan}`)).toHaveLength(0);
   });
 
-  it('names what is wrong with an invalid plan', async () => {
+  it('reports why its plan is invalid', async () => {
     const plan = unique('bad');
     await stack.workflow(plan, { actions: [http('call', `${recorder.url}/{{ .params.nobody }}`)] });
     await stack.create({
@@ -262,7 +262,7 @@ describe('an execution that must not start', () => {
 });
 
 describe('a running execution', () => {
-  it('is cancelled by the annotation, long before its call would end [S5.30]', async () => {
+  it('is canceled by the annotation long before its HTTP call would end [S5.30]', async () => {
     const plan = unique('cancel');
     await stack.simplePlan(plan, [
       http('call', `${recorder.url}/${plan}?delay=20000`),
@@ -273,7 +273,7 @@ describe('a running execution', () => {
     const asked = Date.now();
     await annotate(execution, ANNOTATIONS.cancel);
     const ended = await stack.ended(execution);
-    // The call would take twenty.
+    // The call would take 20 s.
     expect(Date.now() - asked).toBeLessThan(15_000);
     expect(ended.status).toMatchObject({ phase: 'Cancelled', cancelRequest: { via: 'Annotation' } });
     expect(ended.status?.summary).toMatchObject({ runningStages: 0, pendingStages: 0, runningWorkflows: 0 });
@@ -281,7 +281,7 @@ describe('a running execution', () => {
     expect((await stack.getPlan(plan)).status).toMatchObject({ phase: 'Ready' });
   });
 
-  it('is cancelled by its deletion, and leaves a history row and a free plan [S5.35]', async () => {
+  it('is canceled by its deletion, which records a history row and unlocks the plan [S5.35]', async () => {
     const plan = unique('delete');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=20000`)]);
     const execution = await stack.execute(plan);
@@ -297,7 +297,7 @@ describe('a running execution', () => {
     expect(recorder.of(`/${plan}`)[0]?.aborted).toBe(true);
   });
 
-  it('is Failed RunTerminated when its run is terminated, and frees the plan [S5.41]', async () => {
+  it('fails with RunTerminated when its run is terminated, and unlocks the plan [S5.41]', async () => {
     const plan = unique('terminate');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=20000`)]);
     const execution = await stack.execute(plan);
@@ -305,13 +305,13 @@ describe('a running execution', () => {
     await stack.temporal.workflow.getHandle(status?.temporal?.workflowId ?? '').terminate('test');
     const ended = await stack.ended(execution);
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'RunTerminated' });
-    // The stage itself has said how it ended.
+    // The stage reported its own result.
     expect(ended.status?.stageStatuses?.[0]).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
     expect(ended.status?.summary).toMatchObject({ runningStages: 0, failedStages: 1 });
     expect((await stack.getPlan(plan)).status?.currentExecution).toBeUndefined();
   });
 
-  it('keeps the plan while a stage of its terminated run still acts', async () => {
+  it('keeps the plan locked while a stage of its terminated run is still active', async () => {
     const plan = unique('settling');
     await stack.simplePlan(plan, [
       http('call', `${recorder.url}/${plan}?delay=5000`, { interruptible: false }),
@@ -336,7 +336,7 @@ describe('a running execution', () => {
     expect((await stack.getPlan(plan)).status?.currentExecution).toBeUndefined();
   });
 
-  it('tells its target what a terminated revert has undone, and the next one goes on there [S5.49]', async () => {
+  it('records on its target what a terminated revert undid, and the next revert resumes from there [S5.49]', async () => {
     const plan = unique('halfway');
     const undo = (name: string, query = '') => ({
       rollback: { http: { url: `${recorder.url}/${plan}/undo-${name}${query}`, method: 'POST' as const } },
@@ -364,12 +364,12 @@ describe('a running execution', () => {
     expect(recorder.of(`/${plan}/undo-quick`)).toHaveLength(1);
   });
 
-  it('is cancelled after two live looks when its object was removed by force, and then frees the plan [S5.44]', async () => {
+  it('is canceled after two live reads find its object force-deleted, and then unlocks the plan [S5.44]', async () => {
     const plan = unique('orphan');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=20000`)]);
     const execution = await stack.execute(plan);
     const { status } = await running(execution);
-    // As with kubectl: the finalizer is patched away, then the object deleted.
+    // As a user would with kubectl: remove the finalizer, then delete the object.
     await stack.kube.patch(keyOf(execution), { metadata: { finalizers: null } }, { kind: 'merge' });
     await stack.kube.delete(keyOf(execution));
     const workflowId = status?.temporal?.workflowId ?? '';
@@ -387,7 +387,7 @@ describe('a running execution', () => {
 });
 
 describe('an execution whose run is in another Temporal', () => {
-  it('says so, changes nothing, and is deleted only when a person insists; its plan is freed with the run [S5.15]', async () => {
+  it('reports the mismatch, changes nothing, and can only be force-deleted; its plan unlocks when the run ends [S5.15]', async () => {
     const plan = unique('elsewhere');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=6000`)]);
     const execution = await stack.execute(plan);
@@ -447,8 +447,8 @@ describe('the old trigger annotation', () => {
   });
 });
 
-describe('a bridge that starts', () => {
-  it('writes nothing for what has ended [S5.24]', async () => {
+describe('a bridge at startup', () => {
+  it('writes nothing for ended executions [S5.24]', async () => {
     const plan = unique('kept');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}`)]);
     for (let n = 0; n < 5; n += 1) {
@@ -463,7 +463,7 @@ describe('a bridge that starts', () => {
       () => Promise.resolve(late.bridge.notReady()),
       (missing) => missing.length === 0,
     );
-    // It has begun with what is due: plans are, ended executions are not.
+    // Wait for the first reconciles. Plans are reconciled at startup; ended executions are not.
     await poll(
       () => late.looks('DRPlan'),
       (looks) => looks > 0,

@@ -1,4 +1,6 @@
-/** One more replica of the bridge, in this process and with short times: all replicas are active, so it may join any time. */
+/**
+ * An additional in-process bridge replica with short intervals. All replicas are active, so it can join at any time.
+ */
 import { randomBytes } from 'node:crypto';
 import { Client } from '@temporalio/client';
 import { NativeConnection, Runtime } from '@temporalio/worker';
@@ -24,9 +26,9 @@ export interface Replica {
   bridge: Bridge;
   runs: Runs;
   cluster: string;
-  /** Writes to the Kubernetes API so far, Events included. */
+  /** The number of writes to the Kubernetes API so far, including Events. */
   writes(): Promise<number>;
-  /** Looks at objects of a kind so far: a marker that shows it has had the occasion to do something. */
+  /** The number of reconciles of a kind so far. Tests use it to know that the replica has had a chance to act. */
   looks(kind: Kind): Promise<number>;
   stop(): Promise<void>;
 }
@@ -44,11 +46,11 @@ let installed = false;
 /**
  * Starts a replica.
  *
- * @param options.flags more flags than the fast ones
- * @param options.temporal address of another Temporal than the stack's
- * @param options.kubeconfig of another cluster than the stack's
- * @param options.rows another table than that of all systems, with its kinds
- * @param options.controllerIdentity false: plans have to name the account that acts. Default true
+ * @param options.flags flags in addition to the short intervals
+ * @param options.temporal the address of a Temporal other than the stack's
+ * @param options.kubeconfig the kubeconfig of a cluster other than the stack's
+ * @param options.rows controllers to run instead of the default ones, together with their `kinds`
+ * @param options.controllerIdentity if false, plans must specify a service account. Defaults to true.
  */
 export async function startReplica({
   flags = [],
@@ -62,7 +64,7 @@ export async function startReplica({
   temporal?: string;
   kubeconfig?: string;
   controllerIdentity?: boolean;
-  /** A cluster id that a test has made up: then nothing of the stack's is touched. */
+  /** A made-up cluster id, which isolates the replica from the stack. */
   cluster?: string;
 } & Pick<BridgeOptions, 'rows' | 'kinds'> = {}): Promise<Replica> {
   if (!installed) Runtime.install({ shutdownSignals: [] });

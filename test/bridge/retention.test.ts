@@ -37,7 +37,7 @@ const run = async (plan: string, spec: Partial<DRPlanExecution['spec']> = {}): P
   return execution;
 };
 
-it('keeps as many as the plan says, and what can still be reverted [S5.29]', async () => {
+it('keeps historyLimit executions, plus those that can still be reverted [S5.29]', async () => {
   await stack.simplePlan('limited', [wait], { plan: { historyLimit: 1 } });
   const first = await run('limited');
   const second = await run('limited');
@@ -45,7 +45,7 @@ it('keeps as many as the plan says, and what can still be reverted [S5.29]', asy
 
   const revert = await stack.ended(await stack.revert(second));
   expect(revert.status).toMatchObject({ phase: 'Succeeded' });
-  // Now that it is reverted nobody needs it any more.
+  // It is no longer needed once it is reverted.
   await gone(second);
   expect(await find(revert.metadata.name)).toBeDefined();
 
@@ -64,7 +64,7 @@ it('keeps as many as the plan says, and what can still be reverted [S5.29]', asy
   expect(told.items.map(({ note }) => note).join()).toContain(`"${first.metadata.name}"`);
 });
 
-it('removes by age, whoever was away meanwhile, but not what was applied and would start again [S5.29]', async () => {
+it('removes executions by TTL, even after downtime, but keeps applied ones that would start again [S5.29]', async () => {
   await stack.simplePlan('aging', [wait]);
   await replica.stop();
   await stack.apply(`

@@ -1,4 +1,4 @@
-/** What waits, or cannot go on, says so: in status, within seconds, and without holding up anything else. */
+/** A run that is waiting or stuck reports it in its status within seconds, and does not block other runs. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -46,7 +46,7 @@ const progressing = (execution: DRPlanExecution) => condition(execution, 'Progre
 const isRunning = ({ status }: DRPlanExecution): boolean => status?.stageStatuses?.[0]?.phase === 'Running';
 
 describe('waits for objects', () => {
-  it('hold up nothing else, and a cancel does not wait for them [F10] [S3.55] [S5.52]', async () => {
+  it('block neither other runs nor a cancellation [S3.55] [S5.52]', async () => {
     const start: Action = { name: 'start', type: 'Wait', wait: { duration: '1s' } };
     const waits = Array.from({ length: 110 }, (_, index): Action => ({
       name: `wait-${index}`,
@@ -62,7 +62,7 @@ describe('waits for objects', () => {
     const use = { workflowRef: { name: 'hog' } };
     await stack.plan('hog', { stages: [{ name: 'only', parallel: true, workflows: [use, use] }] });
     await stack.simplePlan('urgent', [http('fail-over', `${recorder.url}/urgent`)]);
-    // More than a worker carries out actions at once.
+    // More waits than the number of actions that a worker runs concurrently.
     const hog = await stack.execute('hog');
     await stack.until(hog, (now) => actionAt(now, 0, 1, 110)?.phase === 'Running');
     const asked = Date.now();
@@ -75,7 +75,7 @@ describe('waits for objects', () => {
     expect(actionAt(ended, 0, 0, 5)).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
   });
 
-  it('end as Failed as soon as what must not be is there [F10] [S3.55]', async () => {
+  it('fail as soon as failWhen matches [S3.55]', async () => {
     const name = unique('lost');
     await stack.create({
       apiVersion: 'v1',
@@ -111,7 +111,7 @@ describe('waits for objects', () => {
 });
 
 describe('between two attempts', () => {
-  it('status says how the last one failed, the count, and when the next one comes [F13] [S3.14]', async () => {
+  it('the status shows the last failure, the attempt count and the time of the next attempt [S3.14]', async () => {
     await stack.simplePlan('tomorrow', [
       http('call', `${recorder.url}/tomorrow?status=503`, { retryPolicy: { limit: 3, interval: '1h' } }),
     ]);
@@ -119,15 +119,15 @@ describe('between two attempts', () => {
     const waiting = await stack.until(execution, (now) => actionAt(now, 0, 0, 0)?.retryCount === 1, 20_000);
     expect(actionAt(waiting, 0, 0, 0)).toMatchObject({
       phase: 'Running',
-      message: expect.stringMatching(/^attempt 1 of 4 failed, the next one comes at \d{4}-.*answered 503/),
+      message: expect.stringMatching(/^attempt 1 of 4 failed, retrying at \d{4}-.*returned 503/),
     });
     await annotate(execution, 'true');
     expect((await stack.ended(execution)).status?.phase).toBe('Cancelled');
   });
 });
 
-describe('a start that the API server refuses', () => {
-  it('says so within seconds, and goes on when it may [F2] [S5.7]', async () => {
+describe('a start that the API server rejects', () => {
+  it('is reported within seconds, and proceeds once it is allowed [S5.7]', async () => {
     const plan = unique('quota');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}`)]);
     const quota = { apiVersion: 'v1', kind: 'ResourceQuota', namespace: stack.namespace, name: plan };
@@ -137,7 +137,7 @@ describe('a start that the API server refuses', () => {
       metadata: { name: plan, namespace: stack.namespace },
       spec: { hard: { 'count/controllerrevisions.apps': '0' } },
     });
-    // A quota holds from when its controller has counted what is there.
+    // A quota takes effect only after its controller has counted the existing objects.
     await poll(
       () => stack.kube.get<{ status?: { hard?: object } }>(quota),
       (seen) => seen?.status?.hard !== undefined,
@@ -160,8 +160,8 @@ describe('a start that the API server refuses', () => {
   });
 });
 
-describe('a cancel annotation that means nothing', () => {
-  it('gets a Warning event, and cancels nothing [F14] [S5.34]', async () => {
+describe('a cancel annotation with an unrecognized value', () => {
+  it('gets a Warning event, and cancels nothing [S5.34]', async () => {
     const plan = unique('yes');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?held`)]);
     const execution = await stack.execute(plan);
@@ -177,23 +177,23 @@ describe('a cancel annotation that means nothing', () => {
       },
       (found) => found.length === 1,
     );
-    expect(events[0]?.note).toMatch(/"yes".*means nothing.*"true"/);
+    expect(events[0]?.note).toMatch(/unrecognized value "yes".*nothing was cancelled.*"true"/);
     recorder.release(`/${plan}`);
     expect((await stack.ended(execution)).status?.phase).toBe('Succeeded');
   });
 });
 
-describe('a run whose code does not fit any more', () => {
+describe('a run that is incompatible with the worker code', () => {
   let replica: Replica;
   beforeAll(async () => {
-    // One that looks at runs every second.
+    // This replica checks runs every second.
     replica = await startReplica();
   });
   afterAll(() => replica.stop());
   afterEach(mend);
 
   it(
-    'says so, and keeps its plan until it is closed, even when its execution is deleted [F14] [S5.51]',
+    'reports the failure, and keeps its plan locked until it closes, even if its execution is deleted [S5.51]',
     { tags: ['nightly'] },
     async () => {
       const plan = unique('upgrade');
@@ -227,7 +227,7 @@ describe('a run whose code does not fit any more', () => {
       );
       expect((await stack.getPlan(plan)).status?.currentExecution?.uid).toBe(execution.metadata.uid);
       await expect(stack.execute(plan)).rejects.toThrow(
-        /has not ended yet; wait for it, or, where it cannot go on, end it/,
+        /has not ended yet; wait for it or, if it is stuck, end it/,
       );
       const name = failing.metadata.name;
       const { code, err } = await drover('cancel', name, '--terminate', '--yes', '-n', stack.namespace);

@@ -1,4 +1,4 @@
-/** Nothing starts by accident, late, or past admission; and what is over holds nothing. */
+/** Nothing starts accidentally, late or by bypassing admission, and an ended execution blocks nothing. */
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
@@ -37,7 +37,7 @@ const finalizersOf = async (of: DRPlanExecution): Promise<string[]> =>
   (await stack.get(of)).metadata.finalizers ?? [];
 
 describe('an execution', () => {
-  it('has its finalizer and its stamp from admission, and neither finalizer nor copy once it is over [F11] [S5.1] [S5.39]', async () => {
+  it('gets its finalizer and stamp at admission, loses the finalizer when it ends, and never reruns as a copy [S5.1] [S5.39]', async () => {
     const plan = unique('over');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?held`)]);
     const created = await stack.execute(plan);
@@ -54,7 +54,7 @@ describe('an execution', () => {
     expect((await stack.get(created)).metadata.annotations).toMatchObject({
       [ANNOTATIONS.stamp]: created.metadata.uid,
     });
-    // What somebody makes again of its YAML never starts.
+    // An execution that is recreated from its YAML never starts.
     const { name, annotations } = (await stack.get(created)).metadata;
     await stack.kube.delete(keyOf('DRPlanExecution', name));
     const copy = await stack.ended(
@@ -63,7 +63,7 @@ describe('an execution', () => {
     expect(copy.status).toMatchObject({ phase: 'Failed', reason: 'RestoredCopy' });
   });
 
-  it('that is the target of a revert holds its finalizer until the revert is over [F11] [S5.39]', async () => {
+  it('that is the target of a revert keeps its finalizer until the revert ends [S5.39]', async () => {
     const plan = unique('target');
     await stack.simplePlan(plan, [
       http('call', `${recorder.url}/${plan}`, {
@@ -90,14 +90,14 @@ describe('an execution', () => {
     }
   });
 
-  it('that a GitOps tool keeps says when it was asked for, and starts only then [F21] [S5.13]', async () => {
+  it('that a GitOps tool manages must set requestedAt, and starts only around that time [S5.13]', async () => {
     const plan = unique('gitops');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}`)]);
     await expect(stack.create(execution(plan, { annotations: TRACKED }))).rejects.toThrow(
       /spec\.requestedAt/,
     );
     const at = (ms: number) => ({ requestedAt: new Date(Date.now() + ms).toISOString() });
-    await expect(stack.create(execution(plan, {}, at(10 * 60_000)))).rejects.toThrow(/five minutes ahead/);
+    await expect(stack.create(execution(plan, {}, at(10 * 60_000)))).rejects.toThrow(/five minutes in the future/);
     await expect(stack.create(execution(plan, {}, { requestedAt: 'yesterday' }))).rejects.toThrow(
       /requestedAt.*2026-/,
     );
@@ -114,7 +114,7 @@ describe('an execution', () => {
 });
 
 describe('a plan', () => {
-  it('uses workflows of another namespace only where its author may read them [F22] [S5.58]', async () => {
+  it('may use workflows in another namespace only if its author can read them [S5.58]', async () => {
     const other = await openStack('trust-other');
     try {
       await other.workflow('shared', { actions: [http('call', `${recorder.url}/shared`)] });
@@ -156,10 +156,10 @@ describe('a plan', () => {
   });
 });
 
-describe('while the bridge is gone', () => {
+describe('while the bridge is down', () => {
   afterEach(mend);
 
-  it('what is created past the webhooks never starts, and what is over lets its namespace go [F11] [F20] [S5.8] [S5.39]', async () => {
+  it('an execution that bypassed the webhooks never starts, and an ended one does not block namespace deletion [S5.8] [S5.39]', async () => {
     const going = await openStack('trust-going');
     await going.simplePlan('done', [http('call', `${recorder.url}/done`)]);
     const done = await going.ended(await going.execute('done'));
@@ -176,7 +176,7 @@ describe('while the bridge is gone', () => {
       name: 'drover',
     }));
     for (const configuration of configurations) await stack.kube.delete(configuration);
-    // The API server goes on calling them until its own watch has told it.
+    // The API server keeps calling the webhooks until its own watch sees the deletion.
     const made = await vi.waitFor(() => stack.create<DRPlanExecution>(execution(plan, {})), {
       timeout: 30_000,
     });

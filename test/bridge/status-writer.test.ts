@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => stack.close());
 
-/** A writer with a cache that no watch keeps fresh: as late as a cache can be. */
+/** A writer whose cache has no watch, and is therefore as stale as possible. */
 function lateWriter(): {
   writer: StatusWriter;
   plans: ReturnType<typeof createInformer<DRPlan>>;
@@ -27,8 +27,8 @@ function lateWriter(): {
   };
 }
 
-// Its workflow does not exist, so the bridge checks it once and then leaves it alone: that is waited for, or its write
-// would come between a read and a write of a test.
+// The plan's workflow does not exist, so the bridge validates the plan once and then leaves it alone. Wait for that
+// write, or it could land between a test's read and write.
 const makePlan = async (name: string): Promise<DRPlan> => {
   await stack.create({
     apiVersion: API_VERSION,
@@ -53,7 +53,7 @@ const refOf = (plan: DRPlan) => ({
   uid: plan.metadata.uid,
 });
 
-it('loses no write however late the cache is and whoever else writes [S5.25]', async () => {
+it('loses no write despite a stale cache and concurrent writers [S5.25]', async () => {
   const plan = await makePlan('counter');
   const sides = [lateWriter(), lateWriter()];
   for (const { plans } of sides) plans.learn(plan);
@@ -72,7 +72,7 @@ it('loses no write however late the cache is and whoever else writes [S5.25]', a
   expect(sides.flatMap(({ results }) => results)).toContain('conflict');
 });
 
-it('writes nothing when nothing differs, and nothing to another object of the name [S5.25]', async () => {
+it('writes nothing if the status is unchanged or the name belongs to a different object [S5.25]', async () => {
   const plan = await makePlan('quiet');
   const { writer, plans, results } = lateWriter();
   expect(await writer.status(plans, refOf(plan), ({ status }) => ({ ...status }))).toMatchObject({
@@ -87,7 +87,7 @@ it('writes nothing when nothing differs, and nothing to another object of the na
   });
 });
 
-it('writes the smaller status when the API server refuses the first [S6.7]', async () => {
+it('writes the smaller status when the API server rejects the first [S6.7]', async () => {
   const execution = await stack.ended(await stack.execute('nowhere'));
   const { writer } = lateWriter();
   const executions = createInformer<DRPlanExecution>({
@@ -99,12 +99,12 @@ it('writes the smaller status when the API server refuses the first [S6.7]', asy
     executions,
     { namespace: stack.namespace, name: execution.metadata.name, uid: execution.metadata.uid },
     ({ status }) => ({ ...status, message: 'x'.repeat(4 * 1024 * 1024) }),
-    { smaller: (status) => ({ ...status, message: 'too large to tell' }) },
+    { smaller: (status) => ({ ...status, message: 'too large to store' }) },
   );
   expect(result.kind).toBe('written');
   expect((await stack.get(execution)).status).toMatchObject({
     phase: 'Failed',
     reason: 'PlanNotFound',
-    message: 'too large to tell',
+    message: 'too large to store',
   });
 });
