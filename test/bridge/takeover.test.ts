@@ -1,4 +1,4 @@
-/** Taking over from the original controller while it runs, and when it stops, on the real servers. */
+/** Takeover from bcs-drplan-controller, while it runs and after it stops. Runs against real servers. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -61,7 +61,10 @@ const doctor = async (): Promise<{ subject: string; level: string; message: stri
   return JSON.parse(stdout) as never;
 };
 
-/** An execution as the original leaves it: its finalizer, a phase, no stamp, its name as the holder of the plan. */
+/**
+ * Creates an execution as bcs-drplan-controller leaves it: with the legacy finalizer, a phase and no stamp, and named
+ * as the plan's lock holder.
+ */
 async function left(phase: 'Running' | 'Succeeded'): Promise<DRPlanExecution> {
   const plan = unique(phase.toLowerCase());
   const startTime = '2026-01-01T00:00:00Z';
@@ -96,7 +99,7 @@ async function left(phase: 'Running' | 'Succeeded'): Promise<DRPlanExecution> {
 }
 
 it(
-  'begins nothing while the original runs, and takes over what it has left when it stops [S1.11] [S5.14]',
+  'starts nothing while bcs-drplan-controller runs, and takes over its executions when it stops [S1.11] [S5.14]',
   { tags: ['nightly'] },
   async () => {
     await kill('bridge');
@@ -127,7 +130,7 @@ it(
               resources: ['drworkflows'],
             },
           ],
-          // Of another namespace than any that is used here.
+          // Matches none of the namespaces that the tests use.
           namespaceSelector: { matchLabels: { nowhere: 'true' } },
           sideEffects: 'None',
           admissionReviewVersions: ['v1'],
@@ -152,7 +155,7 @@ it(
     const { bridge } = replica;
     await poll(
       () => Promise.resolve(bridge.notReady().join()),
-      (missing) => missing.includes('previous controller still runs'),
+      (missing) => missing.includes('previous controller is still running'),
     );
     expect(bridge.notReady()).toEqual([
       `the previous controller is still running: Deployment "${stack.namespace}/${name}" has 1 ready replica; scale it to zero, and executions start here automatically`,
@@ -172,7 +175,7 @@ it(
       },
       {
         level: 'warning',
-        message: expect.stringContaining(`"${webhooks()[0]}" is not Drover's`),
+        message: expect.stringContaining(`"${webhooks()[0]}" does not belong to Drover`),
         advice: expect.stringContaining(`kubectl delete validatingwebhookconfiguration ${webhooks()[0]}`),
       },
     ]);
@@ -184,7 +187,7 @@ it(
 
     const abandoned = await stack.ended(unfinished);
     expect(abandoned.status).toMatchObject({ phase: 'Failed', reason: 'AbandonedByPreviousController' });
-    expect(abandoned.status?.message).toContain('create a new execution to run the plan on purpose');
+    expect(abandoned.status?.message).toContain('create a new execution to run the plan intentionally');
     expect(abandoned.status?.completionTime).toBeDefined();
     for (const [execution, phase, planPhase] of [
       [unfinished, 'Failed', 'Ready'],
@@ -213,7 +216,7 @@ it(
     await scale(1);
     await poll(
       () => Promise.resolve(bridge.notReady().join()),
-      (missing) => missing.includes('previous controller still runs'),
+      (missing) => missing.includes('previous controller is still running'),
     );
     const later = await stack.execute(mine, { rerun: 'Allowed' });
     await new Promise((resolve) => setTimeout(resolve, 1000));
