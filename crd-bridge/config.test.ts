@@ -51,7 +51,7 @@ describe('bridge options', () => {
       'history-limit': 0,
       'ttl-after-finished': 86_400_000,
     });
-    expect(problem(['--history-limit=-1'])).toContain('a whole number from 0');
+    expect(problem(['--history-limit=-1'])).toContain('an integer of at least 0');
     expect(problem(['--ttl-after-finished=soon'])).toContain('a duration');
   });
 
@@ -67,7 +67,7 @@ describe('bridge options', () => {
 
   it('require distinct ports, except that probes and metrics may share one', () => {
     expect(problem(['--webhook-port=9443', '--profile-port=9443'])).toBe(
-      '--profile-port and --webhook-port are both 9443: give each a port of its own',
+      '--profile-port and --webhook-port are both 9443: use a different port for each',
     );
     expect(problem(['--health-port=8081', '--metrics-port=8081'])).toBe('values');
     expect(problem(['--health-port=0', '--profile-port=0'])).toBe('values');
