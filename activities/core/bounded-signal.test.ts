@@ -10,8 +10,8 @@ const aborted = (signal: AbortSignal): Promise<unknown> =>
     ? Promise.resolve(signal.reason)
     : new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason)));
 
-describe('a bounded signal', () => {
-  it('aborts when the time is up, also after a garbage collection', async () => {
+describe('withBoundedSignal', () => {
+  it('aborts on timeout, even after a garbage collection', async () => {
     setFlagsFromString('--expose-gc');
     const collect = runInNewContext('gc') as () => void;
     const reason = await withBoundedSignal(new AbortController().signal, 100, async (signal) => {
@@ -24,7 +24,7 @@ describe('a bounded signal', () => {
     expect(reason).toMatchObject({ name: 'TimeoutError' });
   });
 
-  it('aborts with the other signal, and for its reason', async () => {
+  it('aborts when the parent signal aborts, with the same reason', async () => {
     const controller = new AbortController();
     const reason = withBoundedSignal(controller.signal, 10_000, aborted);
     controller.abort('cancelled');
@@ -32,7 +32,7 @@ describe('a bounded signal', () => {
     expect(await withBoundedSignal(controller.signal, 10_000, aborted)).toBe('cancelled');
   });
 
-  it('lets go of the other signal when its work has ended, however it ends', async () => {
+  it('removes its listener from the parent signal on success and on failure', async () => {
     const { signal } = new AbortController();
     const seen = await withBoundedSignal(signal, 10_000, () =>
       Promise.resolve(getEventListeners(signal, 'abort').length),

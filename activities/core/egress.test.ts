@@ -23,7 +23,7 @@ afterEach(() => {
 const refusal = (url: string, options: EgressOptions = {}): string | undefined =>
   createEgressPolicy(options).refuse(new URL(url));
 
-/** Requests `host:port` with a name service of the test's own. */
+/** Sends a request to `host:port`, using the given DNS resolver. */
 async function reach(host: string, resolve: Resolve, options: EgressOptions = {}): Promise<string> {
   const policy = createEgressPolicy(options, resolve);
   const client = new Client(`http://${host}:${port}`, {
@@ -40,7 +40,7 @@ async function reach(host: string, resolve: Resolve, options: EgressOptions = {}
   }
 }
 
-describe('addresses that are never reached by default', () => {
+describe('addresses that are blocked by default', () => {
   it.each([
     ['http://127.0.0.1/', 'loopback'],
     ['http://127.255.0.9/', 'loopback'],
@@ -54,7 +54,7 @@ describe('addresses that are never reached by default', () => {
     ['http://[64:ff9b::7f00:1]/', 'loopback'],
     ['http://[2002:7f00:1::]/', 'loopback'],
     ['http://[64:ff9b:1::7f00:1]/', 'special'],
-    // The address stands elsewhere than at the end.
+    // The embedded IPv4 address is not in the last 32 bits.
     ['http://[64:ff9b:1:a9fe:a9:fe00:808:808]/', 'special'],
     ['http://[2001:0:4136:e378:8000:63bf:3fff:fdd2]/', 'special'],
     ['http://[::ffff:0:7f00:1]/', 'loopback'],
@@ -78,11 +78,11 @@ describe('addresses that are never reached by default', () => {
     ['ftp://example.com/', 'scheme'],
     ['file:///etc/passwd', 'scheme'],
     ['http://user:secret@example.com/', 'user name'],
-  ])('refuses %s [SEC5] [S1.6]', (url, why) => {
+  ])('rejects %s [SEC5] [S1.6]', (url, why) => {
     expect(refusal(url)).toContain(why);
   });
 
-  it('never repeats a password', () => {
+  it('never includes the password in the message', () => {
     expect(refusal('http://user:hunter22@example.com/')).not.toContain('hunter22');
   });
 
@@ -93,7 +93,7 @@ describe('addresses that are never reached by default', () => {
 });
 
 describe('lists', () => {
-  it('limits to names, with wildcards for subdomains only', () => {
+  it('allows only listed names, and matches wildcards against subdomains only', () => {
     const options = { allow: ['api.example.org', '*.example.net'] };
     expect(refusal('https://api.example.org/', options)).toBeUndefined();
     expect(refusal('https://a.b.example.net/', options)).toBeUndefined();
@@ -102,7 +102,7 @@ describe('lists', () => {
     expect(refusal('http://10.0.0.1/', options)).toContain('allow list');
   });
 
-  it('lets a CIDR in the allow list reach what is refused otherwise, and nothing beyond it', () => {
+  it('allows an otherwise blocked address only if a CIDR in the allow list covers it', () => {
     const options = { allow: ['127.0.0.0/8', 'fd00::/8'] };
     expect(refusal('http://127.0.0.1/', options)).toBeUndefined();
     expect(refusal('http://[::ffff:127.0.0.1]/', options)).toBeUndefined();
@@ -110,14 +110,14 @@ describe('lists', () => {
     expect(refusal('http://169.254.169.254/', options)).toContain('link-local');
   });
 
-  it('denies before it allows', () => {
+  it('gives the deny list precedence over the allow list', () => {
     const options = { allow: ['10.0.0.0/8', 'x.example'], deny: ['10.0.0.1', 'x.example'] };
     expect(refusal('http://10.0.0.1/', options)).toContain('deny list');
     expect(refusal('http://x.example/', options)).toContain('deny list');
     expect(refusal('http://10.0.0.2/', options)).toBeUndefined();
   });
 
-  it('says which entry is wrong', () => {
+  it('reports which entry is invalid', () => {
     expect(() => createEgressPolicy({ allow: ['https://x/'] })).toThrow('allow list: "https://x/"');
   });
 });
@@ -125,17 +125,17 @@ describe('lists', () => {
 describe('connections', () => {
   const loopback: Resolve = () => Promise.resolve([{ address: '127.0.0.1', family: 4 }]);
 
-  it('goes to the address that was checked [S1.6]', async () => {
+  it('connects to the address that was checked [S1.6]', async () => {
     expect(await reach('site.example', loopback, { allowLoopback: true })).toBe('here');
   });
 
-  it('refuses a name that resolves to loopback [SEC5]', async () => {
+  it('rejects a name that resolves to loopback [SEC5]', async () => {
     expect(await reach('rebind.example', loopback)).toContain(
       'EgressRefused: rebind.example (127.0.0.1) is a loopback',
     );
   });
 
-  it('refuses a name that resolves to a good and a bad address [SEC5]', async () => {
+  it('rejects a name that resolves to both an allowed and a blocked address [SEC5]', async () => {
     const mixed: Resolve = () =>
       Promise.resolve([
         { address: '203.0.114.1', family: 4 },
@@ -144,7 +144,7 @@ describe('connections', () => {
     expect(await reach('mixed.example', mixed)).toContain('loopback');
   });
 
-  it('resolves once, so that a second answer has no say [SEC5] [S1.6]', async () => {
+  it('resolves a name only once, so DNS rebinding has no effect [SEC5] [S1.6]', async () => {
     let calls = 0;
     const rebinding: Resolve = () => {
       calls += 1;
@@ -154,10 +154,10 @@ describe('connections', () => {
     expect(calls).toBe(1);
   });
 
-  it('says what would help only where it would', () => {
-    const hint = "in the worker's egress allow list";
-    expect(refusal('http://127.0.0.1/')).toContain(`list the address ${hint}`);
-    expect(refusal('http://x.example/', { allow: ['y.example'] })).toContain(`list it ${hint}`);
+  it('suggests the allow list only when it would help', () => {
+    const hint = "to the worker's egress allow list";
+    expect(refusal('http://127.0.0.1/')).toContain(`add the address ${hint}`);
+    expect(refusal('http://x.example/', { allow: ['y.example'] })).toContain(`add it ${hint}`);
     expect(refusal('http://x.example/', { deny: ['x.example'] })).not.toContain(hint);
     expect(refusal('ftp://x.example/')).not.toContain(hint);
     expect(refusal('http://u:p@x.example/')).not.toContain(hint);
@@ -165,14 +165,14 @@ describe('connections', () => {
     expect(refusal('http://x.example/', { never })).not.toContain(hint);
   });
 
-  it("refuses the cluster's own API under any loopback address, even where loopback is allowed [SEC5]", async () => {
+  it('blocks the cluster\'s own API on every loopback address, even if loopback is allowed [SEC5]', async () => {
     const options = { allowLoopback: true, apiServers: [`https://127.0.0.1:${port}`] };
     expect(await reach('127.0.0.1', loopback, options)).toContain("cluster's own API");
     const other: Resolve = () => Promise.resolve([{ address: '127.0.0.2', family: 4 }]);
     expect(await reach('other.example', other, options)).toContain("cluster's own API");
   });
 
-  it("refuses the cluster's own API when its URL holds a name [SEC5] [S1.6]", async () => {
+  it('blocks the cluster\'s own API when its URL uses a host name [SEC5] [S1.6]', async () => {
     const options = { allowLoopback: true, apiServers: [`https://api.internal:${port}`] };
     expect(await reach('innocent.example', loopback, options)).toContain("cluster's own API");
   });
@@ -180,7 +180,7 @@ describe('connections', () => {
 
 describe("Drover's own endpoints", () => {
   const everything = ['0.0.0.0/0', '::/0', '*.example', 'temporal', 'localhost'];
-  /** Here, elsewhere by address, by name, by block. */
+  /** Endpoints given as a local address, a remote address, a name and a CIDR. */
   const never = [
     { host: '127.0.0.1', port: 7233, what: "Temporal's frontend" },
     { host: '10.1.2.3', port: 8233, what: "Temporal's Web UI" },
@@ -234,8 +234,8 @@ describe("Drover's own endpoints", () => {
     'http://10.244.7.7:7243/',
     'http://[fd12::1]:7243/',
     ...own.map((address) => `http://${address}:7233/`),
-  ])('%s is refused whatever is allowed [SEC5] [F18]', (url) => {
-    expect(refusal(url, options)).toContain('no action reaches what belongs to Drover itself');
+  ])('blocks %s regardless of the allow list [SEC5]', (url) => {
+    expect(refusal(url, options)).toContain('actions cannot reach Drover\'s own endpoints');
   });
 
   it.each([
@@ -244,9 +244,9 @@ describe("Drover's own endpoints", () => {
     'http://temporal.example/',
     'http://internal.example:9090/',
     'http://10.245.0.1:7243/',
-  ])('%s is none of them [F18]', (url) => expect(refusal(url, options)).toBeUndefined());
+  ])('does not block %s', (url) => expect(refusal(url, options)).toBeUndefined());
 
-  it('are known by the addresses that their names have now, and had a while ago [SEC5] [F18]', async () => {
+  it('are recognized by the current and recent addresses of their names [SEC5]', async () => {
     vi.useFakeTimers({ toFake: ['Date'] });
     let answers = true;
     const names: Resolve = (host) => {
@@ -269,7 +269,7 @@ describe("Drover's own endpoints", () => {
     await expect(policy.connect({ host: 'late.example', port, signal })).rejects.toThrow(/frontend/);
   });
 
-  it('do not hold anything up while their names cannot be looked up [F18]', async () => {
+  it('do not delay other requests while their names cannot be resolved', async () => {
     const names: Resolve = (host) =>
       host === 'temporal.example'
         ? new Promise(() => undefined)
@@ -280,12 +280,12 @@ describe("Drover's own endpoints", () => {
     expect(Date.now() - before).toBeLessThan(3000);
   });
 
-  it('are refused to mail, which may name a host in ways that no URL can [F18]', async () => {
+  it('are also blocked for email, which accepts host forms that a URL does not', async () => {
     const policy = createEgressPolicy({ allow: everything, never });
     const { signal } = new AbortController();
     for (const host of ['127.0.0.1', '[::1]', '2130706433', '0x7f.1', '::ffff:127.0.0.1', 'LOCALHOST.']) {
       await expect(policy.connect({ host, port: 7233, signal }), host).rejects.toThrow(
-        /belongs to Drover itself/,
+        /cannot reach Drover's own endpoints/,
       );
     }
   });

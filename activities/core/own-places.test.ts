@@ -6,8 +6,8 @@ const listed = (options: Partial<Parameters<typeof ownPlaces>[0]>): string[] =>
     ({ host, port }) => `${host}:${port}`,
   );
 
-describe('the endpoints that no action reaches', () => {
-  it("are Temporal's frontend, its HTTP API, and its Web UI where nobody has said where that is [F18]", () => {
+describe('the endpoints that actions cannot reach', () => {
+  it('include Temporal\'s frontend, its HTTP API and, unless configured, the default Web UI ports', () => {
     expect(listed({})).toEqual([
       'temporal.example:17233',
       'temporal.example:7233',
@@ -17,19 +17,19 @@ describe('the endpoints that no action reaches', () => {
     ]);
   });
 
-  it('are the Web UI that was named, not where it might have been [F18]', () => {
+  it('include the configured Web UI instead of its default ports', () => {
     const found = listed({ temporalUi: { host: 'ui.example', port: 443 } });
     expect(found).toContain('ui.example:443');
     expect(found).not.toContain('temporal.example:8080');
   });
 
-  it("are the worker's own ports, and those that were named [F18]", () => {
+  it('include the worker\'s own ports and the configured endpoints', () => {
     expect(listed({ workerPorts: [8081, 9090], never: [{ host: 'codec', port: 8234 }] })).toEqual(
       expect.arrayContaining(['127.0.0.1:8081', '127.0.0.1:9090', 'codec:8234']),
     );
   });
 
-  it('cannot be found from an address that is none [F18]', () => {
-    expect(() => listed({ temporal: 'temporal' })).toThrow('"temporal", is no HOST:PORT');
+  it('cannot be derived from an invalid address', () => {
+    expect(() => listed({ temporal: 'temporal' })).toThrow('"temporal" is not in the form HOST:PORT');
   });
 });

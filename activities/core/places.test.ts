@@ -12,7 +12,7 @@ describe('readPlace', () => {
     ['[fd00::/8]:7243', 'fd00::/8', 7243],
     ['https://ui.example.org', 'ui.example.org', 443],
     ['http://UI.example.org.:8233/namespaces', 'ui.example.org', 8233],
-  ])('reads %s [F18]', (text, host, port) => expect(readPlace(text)).toEqual({ host, port }));
+  ])('parses %s', (text, host, port) => expect(readPlace(text)).toEqual({ host, port }));
 
   it.each([
     '',
@@ -26,5 +26,5 @@ describe('readPlace', () => {
     'ftp://x',
     'http://',
     'a/b:80',
-  ])('does not read %s', (text) => expect(readPlace(text)).toBeUndefined());
+  ])('rejects %s', (text) => expect(readPlace(text)).toBeUndefined());
 });

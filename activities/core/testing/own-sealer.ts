@@ -1,7 +1,7 @@
 import { createSealer, newSealKey, parseSealKeys } from '../../../api/core/seal.js';
 import type { Sealer } from '../../../api/core/seal.js';
 
-/** Seals under a key that nobody else holds. */
+/** Creates a sealer with a newly generated key. */
 export function ownSealer(made = new Date()): Sealer {
   const { id, value } = newSealKey(made);
   const keys = parseSealKeys({ [id]: value });

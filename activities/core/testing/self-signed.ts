@@ -1,7 +1,7 @@
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 
-/** A certificate for `localhost` that nobody vouches for, and its key, in PEM. Good for an hour. */
+/** Creates a self-signed certificate for `localhost` and its key, in PEM format. Valid for one hour. */
 export async function selfSigned(): Promise<{ key: string; cert: string }> {
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);

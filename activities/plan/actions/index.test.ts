@@ -9,7 +9,7 @@ import type { Handlers } from './index.js';
 type With<Descriptor> = typeof ACTIONS & { Untold: Descriptor };
 const plain = {} as Handler;
 
-it('has a handler for each type that can do what its descriptor says', () => {
+it('has a handler for each action type that implements what its descriptor declares', () => {
   expect(Object.keys(HANDLERS).sort()).toEqual([...ACTIVITY_TYPES].sort());
   for (const type of ACTIVITY_TYPES) {
     const { preflight, operations, creates, perCluster, captures } = descriptorOf(type);
@@ -32,12 +32,12 @@ it('has a handler for each type that can do what its descriptor says', () => {
   }
 });
 
-it('does not compile where a type has no handler, or one that cannot do what it says', () => {
+it('does not compile if an action type has no handler or an incomplete one', () => {
   // @ts-expect-error no handler
   const none: Handlers<With<{ preflight: 'nothing' }>> = HANDLERS;
-  // @ts-expect-error nothing tells a preflight what it would write
+  // @ts-expect-error the handler does not report its writes for preflight
   const mute: Handlers<With<{ preflight: 'writes' }>> = { ...HANDLERS, Untold: () => plain };
-  // @ts-expect-error nothing tells a preflight what there is to see
+  // @ts-expect-error the handler has no preflight read
   const blind: Handlers<With<{ preflight: 'look' }>> = { ...HANDLERS, Untold: () => plain };
   const done: Handlers<With<{ preflight: 'nothing' }>> = { ...HANDLERS, Untold: () => plain };
   const step: Handlers<With<{ preflight: 'nothing'; traits: { isStep: true } }>> = HANDLERS;

@@ -31,7 +31,7 @@ const condition = (type: string, status: string, reason = '') => ({ conditions: 
 describe('readiness', () => {
   it.each<[string, KubeObject]>([
     ['a Deployment that is rolled out', deployment({ replicas: 3 }, full)],
-    ['a Deployment of no replicas', deployment({ replicas: 0 }, { observedGeneration: 2 })],
+    ['a Deployment with zero replicas', deployment({ replicas: 0 }, { observedGeneration: 2 })],
     [
       'a StatefulSet with a partition',
       statefulSet(
@@ -40,13 +40,13 @@ describe('readiness', () => {
       ),
     ],
     [
-      'a StatefulSet that is updated by hand',
+      'a StatefulSet with the OnDelete strategy',
       statefulSet({ replicas: 3, updateStrategy: { type: 'OnDelete' } }, { ...full, updatedReplicas: 0 }),
     ],
     ['a DaemonSet without nodes', daemonSet({}, { observedGeneration: 2, desiredNumberScheduled: 0 })],
     ['a Job that is complete', job({}, condition('Complete', 'True'))],
     ['a Pod that has succeeded', pod({}, { phase: 'Succeeded' })],
-    ['a Service inside the cluster', service({ type: 'ClusterIP' }, {})],
+    ['a ClusterIP Service', service({ type: 'ClusterIP' }, {})],
     ['a ConfigMap', make('v1', 'ConfigMap')({}, {})],
     ['a kind without conditions', custom({}, { observedGeneration: 2 })],
   ])('%s is ready', (_name, object) => {
@@ -54,16 +54,16 @@ describe('readiness', () => {
   });
 
   it.each<[string, KubeObject, string]>([
-    ['whose controller has not seen it', deployment({ replicas: 3 }, {}), 'generation 2'],
+    ['a Deployment that its controller has not observed', deployment({ replicas: 3 }, {}), 'generation 2'],
     [
-      'whose status is older',
+      'a Deployment with a stale status',
       deployment({ replicas: 3 }, { ...full, observedGeneration: 1 }),
       'generation 2',
     ],
-    ['in the middle of a rollout', deployment({ replicas: 3 }, { ...full, updatedReplicas: 1 }), '1 of 3'],
-    ['with old replicas', deployment({ replicas: 3 }, { ...full, replicas: 4 }), '1 old'],
+    ['a Deployment in the middle of a rollout', deployment({ replicas: 3 }, { ...full, updatedReplicas: 1 }), '1 of 3'],
+    ['a Deployment with old replicas', deployment({ replicas: 3 }, { ...full, replicas: 4 }), '1 old'],
     [
-      'that lacks replicas',
+      'a Deployment that lacks replicas',
       deployment({}, { ...full, availableReplicas: 0 }),
       '0 of 1 replicas to be available',
     ],
@@ -85,12 +85,12 @@ describe('readiness', () => {
       ),
       '1 of 3',
     ],
-    ['a Job that runs', job({}, {}), 'its end'],
+    ['a running Job', job({}, {}), 'completion'],
     ['a Job that is suspended', job({ suspend: true }, {}), 'suspended'],
-    ['a load balancer without address', service({ type: 'LoadBalancer' }, { loadBalancer: {} }), 'address'],
+    ['a load balancer without an address', service({ type: 'LoadBalancer' }, { loadBalancer: {} }), 'address'],
     ['a kind that is not Ready', custom({}, condition('Ready', 'False', 'Starting')), 'Starting'],
-    ['a kind with an older status', custom({}, { observedGeneration: 1 }), 'generation 2'],
-  ])('%s is waited for [S3.38]', (_name, object, text) => {
+    ['a kind with a stale status', custom({}, { observedGeneration: 1 }), 'generation 2'],
+  ])('waits for %s [S3.38]', (_name, object, text) => {
     expect(readinessOf(object)).toEqual({ kind: 'waiting', for: expect.stringContaining(text) });
   });
 
@@ -107,7 +107,7 @@ describe('readiness', () => {
     ],
     ['a Job that failed', job({}, condition('Failed', 'True', 'BackoffLimitExceeded'))],
     ['a Pod that failed', pod({}, { phase: 'Failed' })],
-    ['a claim that lost its volume', make('v1', 'PersistentVolumeClaim')({}, { phase: 'Lost' })],
+    ['a PersistentVolumeClaim that lost its volume', make('v1', 'PersistentVolumeClaim')({}, { phase: 'Lost' })],
   ])('%s has failed', (_name, object) => {
     expect(readinessOf(object)).toMatchObject({ kind: 'failed' });
   });

@@ -10,7 +10,7 @@ const object = (more: Record<string, unknown>, metadata: Record<string, unknown>
 });
 
 describe('drift', () => {
-  it('names places that differ, without their values', () => {
+  it('reports the paths that differ, without their values', () => {
     const deployed = object({ data: { mode: 'active', secret: 'x' }, spec: { list: [{ image: 'a:2' }] } });
     const live = object({ data: { mode: 'standby', secret: 'x' }, spec: { list: [{ image: 'a:1' }] } });
     expect(driftOf(deployed, live)).toEqual(['data.mode', 'spec.list[0].image']);
@@ -19,10 +19,10 @@ describe('drift', () => {
   it.each<[string, Record<string, unknown>, Record<string, unknown>]>([
     ['defaults', { spec: { ports: [{ port: 80 }] } }, { spec: { ports: [{ port: 80, protocol: 'TCP' }] } }],
     ['quantities', { spec: { cpu: '1000m', memory: '1024Mi' } }, { spec: { cpu: '1', memory: '1Gi' } }],
-    ['numbers as text', { spec: { port: '80' } }, { spec: { port: 80 } }],
-    ['what is empty', { spec: { a: false, b: 0, c: '', d: {}, e: [], f: null } }, { spec: { d: { x: 1 } } }],
+    ['numbers written as strings', { spec: { port: '80' } }, { spec: { port: 80 } }],
+    ['empty values', { spec: { a: false, b: 0, c: '', d: {}, e: [], f: null } }, { spec: { d: { x: 1 } } }],
     ['status', { status: { phase: 'New' } }, { status: { phase: 'Done' } }],
-  ])('sees no difference in %s', (_name, deployed, live) => {
+  ])('ignores %s', (_name, deployed, live) => {
     expect(driftOf(object(deployed), object(live))).toEqual([]);
   });
 
@@ -39,7 +39,7 @@ describe('drift', () => {
     expect(driftOf(secret({ stringData: { key: 'other' } }), secret(stored))).toEqual(['data.key']);
   });
 
-  it('sees what was switched on or scaled although it was deployed off', () => {
+  it('detects a change from false or zero', () => {
     const live = object({ spec: { suspend: true, replicas: 2 } });
     expect(driftOf(object({ spec: { suspend: false, replicas: 0 } }), live)).toEqual([
       'spec.suspend',
@@ -47,7 +47,7 @@ describe('drift', () => {
     ]);
   });
 
-  it('sees a list that got longer or shorter', () => {
+  it('detects a change in the length of a list', () => {
     expect(driftOf(object({ spec: { l: [1] } }), object({ spec: { l: [1, 2] } }))).toEqual(['spec.l']);
   });
 });

@@ -17,7 +17,7 @@ describe('checkOverrides', () => {
     ['JSONPatch', '- {op: remove, path: /metadata/labels/x}'],
     ['MergePatch', 'spec:\n  replicas: 1'],
     ['FieldMergePatch', '{}'],
-  ])('takes %s %s', (type, value) => {
+  ])('accepts %s %s', (type, value) => {
     expect(checkOverrides([{ name: 'o', type, value }], 'Deployment')).toBeUndefined();
   });
   it.each([
@@ -28,14 +28,14 @@ describe('checkOverrides', () => {
     ['MergePatch', '', 'must be a map'],
     ['MergePatch', '{a: [', 'neither YAML nor JSON'],
     ['MergePatch', 'a: 1\na: 2', 'neither YAML nor JSON'],
-    ['Kustomize', 'a: 1', 'is not known'],
-  ])('refuses %s %s', (type, value, message) => {
+    ['Kustomize', 'a: 1', 'unknown type'],
+  ])('rejects %s %s', (type, value, message) => {
     const refusal = checkOverrides([{ name: 'o', type, value }], undefined);
     expect(refusal).toMatchObject({ reason: 'InvalidOverride' });
     expect(refusal?.message).toContain(`overrides[0] "o": `);
     expect(refusal?.message).toContain(message);
   });
-  it('knows which types work on charts', () => {
+  it('accepts only Helm overrides for a HelmChart', () => {
     const helm = [{ name: 'o', type: 'Helm', value: 'a: 1' }];
     expect(checkOverrides(helm, 'HelmChart')).toBeUndefined();
     expect(checkOverrides(helm, 'Deployment')).toBeUndefined();
@@ -44,13 +44,13 @@ describe('checkOverrides', () => {
 });
 
 describe('bodies', () => {
-  it('fills override values by their structure: a value adds no field', () => {
+  it('renders override values structurally, so a parameter cannot inject a field', () => {
     const overrides = [{ name: 'o', type: 'MergePatch', value: '{"data": {"mode": "{{ .params.mode }}"}}' }];
     const body = localizationSpec({ name: 'l', namespace: 'n', feed, overrides }, scope);
     const value = body.ok ? (body.spec.overrides as { value: string }[])[0]?.value : undefined;
     expect(JSON.parse(value ?? '')).toEqual({ data: { mode: scope.params.mode } });
   });
-  it('gives the same from both forms [S1.2]', () => {
+  it('produces the same spec from the flat and the nested form [S1.2]', () => {
     const flat = localizationSpec({ name: 'l', namespace: 'n', feed, priority: 7 }, scope);
     expect(flat).toEqual(localizationSpec({ name: 'l', namespace: 'n', spec: { feed, priority: 7 } }, scope));
     const spec = { feeds: [feed], subscribers: [{ clusterAffinity: {}, weight: 1 }] };
@@ -58,7 +58,7 @@ describe('bodies', () => {
       subscriptionSpec({ name: 's', spec }, scope),
     );
   });
-  it('refuses both at once', () => {
+  it('rejects a mix of both forms', () => {
     const both = { name: 'l', namespace: 'n', feed, spec: {} };
     expect(localizationSpec(both, scope)).toMatchObject({ ok: false, reason: 'InvalidSpec' });
   });

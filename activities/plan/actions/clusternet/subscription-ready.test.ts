@@ -31,29 +31,29 @@ const waitsFor = (changes: Partial<SubscriptionState>): unknown => {
 };
 
 describe('judge', () => {
-  it('is ready when everything has followed the spec', () => {
+  it('is ready when the Bases and Descriptions match the spec', () => {
     expect(judge(state(), before)).toEqual({ kind: 'ready', bindings: ['ns-a/a'], stale: [] });
   });
-  it('waits for the scheduler to have seen the new spec', () => {
+  it('waits for the scheduler to observe the new spec', () => {
     const old = { subscription: subscription([feed('x')], { specHash: 1 }) };
     expect(waitsFor(old)).toBe('Clusternet to schedule the new spec');
     expect(judge(state(old), { generation: 2, specHash: 1 }).kind).toBe('ready');
     expect(judge(state(old), undefined).kind).toBe('ready');
   });
-  it('waits for bindings, and for the removal from clusters that are bound no longer', () => {
+  it('waits for bindings, and for removal from clusters that are no longer bound', () => {
     expect(waitsFor({ subscription: subscription([], { bindingClusters: [] }) })).toContain('bind clusters');
     const elsewhere = { metadata: { name: 'b', namespace: 'ns-z' }, spec: {} };
     expect(waitsFor({ bases: [...state().bases, elsewhere] })).toBe('the removal from ns-z');
   });
-  it('takes no Success of a Base or Description without the present feeds', () => {
+  it('ignores Success while the Base or Description lacks the current feeds', () => {
     const both = { subscription: subscription([feed('x'), feed('y')], {}) };
-    expect(waitsFor(both)).toContain('Base does not have the present feeds');
+    expect(waitsFor(both)).toContain('Base does not have the current feeds');
     const bases = [inA('b', { spec: { feeds: [feed('y'), feed('x')] } })];
-    expect(waitsFor({ ...both, bases })).toContain('does not hold ConfigMap y yet');
+    expect(waitsFor({ ...both, bases })).toContain('does not contain ConfigMap y yet');
     const descriptions = [inA('d', { spec: { raw: [raw('x'), raw('y')] }, status: { phase: 'Success' } })];
     expect(judge(state({ ...both, bases, descriptions }), before).kind).toBe('ready');
   });
-  it('goes by the one Base of several that follows, and names what the others hold', () => {
+  it('uses the Base that matches the spec, and reports the Descriptions of the others as stale', () => {
     const of = (base: string, feeds: string[]): KubeObject => {
       const found = inA(`${base}-generic`, { spec: { raw: feeds.map(raw) }, status: { phase: 'Success' } });
       return {
@@ -76,7 +76,7 @@ describe('judge', () => {
       stale: ['ns-a/one-generic'],
     });
     expect(waitsFor({ ...two, descriptions: [of('one', ['x', 'y'])] })).toContain('no Description yet');
-    expect(waitsFor({ ...two, bases: [base('one', ['x'])] })).toContain('not have the present feeds');
+    expect(waitsFor({ ...two, bases: [base('one', ['x'])] })).toContain('not have the current feeds');
   });
   it('finds charts by name', () => {
     const chart = {
@@ -105,7 +105,7 @@ describe('judge', () => {
       'ns-a/a: Description d is new; the cluster is not Ready',
     );
   });
-  it('ends when the Subscription is gone or going', () => {
+  it('stops waiting when the Subscription is deleted or terminating', () => {
     expect(waitsFor({ subscription: undefined })).toBe('gone');
     const going = subscription([], {});
     going.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';

@@ -11,15 +11,15 @@ const clusters = [cluster('a'), cluster('b', 'Unknown')];
 const to = (site: string) => ({ clusterAffinity: { matchLabels: { site } } });
 
 describe('chooseTargets', () => {
-  it('joins what the subscribers match and warns about those that match nothing', () => {
+  it('combines the matches of all subscribers and warns about subscribers that match nothing', () => {
     const targets = chooseTargets([to('a'), to('z')], clusters);
     expect(targets).toMatchObject({ ok: true, matched: [clusters[0]] });
     expect(targets).toHaveProperty('warning', 'no ManagedCluster matches subscribers[1]');
   });
-  it('takes an empty affinity as all clusters', () => {
+  it('treats an empty affinity as all clusters', () => {
     expect(chooseTargets([{ clusterAffinity: {} }], clusters)).toEqual({ ok: true, matched: clusters });
   });
-  it('refuses what would remove everything everywhere, and names the known clusters', () => {
+  it('rejects subscribers that match no cluster, and lists the known clusters', () => {
     expect(chooseTargets([to('z')], clusters)).toMatchObject({ ok: false, reason: 'NoMatchingCluster' });
     expect(chooseTargets([to('z')], clusters)).toHaveProperty(
       'message',
@@ -36,10 +36,10 @@ describe('chooseTargets', () => {
     [[{}]],
     [[{ clusterAffinity: null }]],
     [[{ clusterAffinity: { matchLabels: [] } }]],
-  ])('refuses %j', (subscribers) => {
+  ])('rejects %j', (subscribers) => {
     expect(chooseTargets(subscribers, clusters)).toMatchObject({ ok: false, reason: 'InvalidSpec' });
   });
-  it('finds a wrong selector also where there is no cluster', () => {
+  it('detects an invalid selector even when there are no clusters', () => {
     expect(
       chooseTargets([{ clusterAffinity: { matchExpressions: [{ key: 'a', operator: '?' }] } }], []),
     ).toMatchObject({
@@ -49,7 +49,7 @@ describe('chooseTargets', () => {
 });
 
 describe('outOfReach', () => {
-  it('names clusters that are not Ready or unknown', () => {
+  it('lists clusters that are not Ready or are unknown', () => {
     expect(outOfReach(['ns-a/site-a'], clusters)).toEqual([]);
     expect(outOfReach(['ns-a/site-a', 'ns-b/site-b', 'ns-c/gone'], clusters)).toEqual([
       'ns-b/site-b',

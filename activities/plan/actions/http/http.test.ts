@@ -28,7 +28,7 @@ interface Seen {
   body: string;
 }
 
-/** A server on loopback that records what it was asked. */
+/** Starts a loopback server that records its requests. */
 async function serve(
   answer: (request: Seen, response: ServerResponse) => void,
 ): Promise<{ url: string; seen: Seen[] }> {
@@ -50,7 +50,7 @@ async function serve(
   return { url: await listen(createServer(listener)), seen };
 }
 
-/** The same with a certificate that nobody vouches for. */
+/** Starts a loopback HTTPS server with a self-signed certificate. */
 async function serveTls(listener: RequestListener): Promise<string> {
   const url = await listen(createTlsServer(await selfSigned(), listener));
   return url.replace('http:', 'https:');
@@ -122,7 +122,7 @@ function send(http: HTTPAction, options: Options = {}): Promise<AttemptResult> {
 }
 
 describe('requests', () => {
-  it('sends method, headers, body and the idempotency key, and keeps the answer [S3.7]', async () => {
+  it('sends the method, headers, body and idempotency key, and records the response [S3.7]', async () => {
     const { url, seen } = await serve((_request, response) => response.end('drained'));
     const result = await send(
       {
@@ -154,13 +154,13 @@ describe('requests', () => {
     [{ method: 'CONNECT' }, 'InvalidMethod'],
     [{ headers: { 'Transfer-Encoding': 'chunked' } }, 'InvalidHeader'],
     [{ headers: { 'bad name': 'x' } }, 'InvalidHeader'],
-  ] as [Partial<HTTPAction>, string][])('refuses %j before sending', async (part, reason) => {
+  ] as [Partial<HTTPAction>, string][])('rejects %j before sending', async (part, reason) => {
     const { url, seen } = await serve((_request, response) => response.end());
     expect(await send({ url, ...part })).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect(seen).toEqual([]);
   });
 
-  it('ignores proxies named by the environment [SEC5]', async () => {
+  it('ignores proxy environment variables [SEC5]', async () => {
     const before = process.env.http_proxy;
     process.env.http_proxy = 'http://127.0.0.1:9';
     try {
@@ -204,7 +204,7 @@ describe('answers', () => {
     },
   );
 
-  it('says what was answered and keeps it, on failure too [S3.19]', async () => {
+  it('reports and records the response on failure too [S3.19]', async () => {
     const url = await answering(503, { 'retry-after': '7' }, 'maintenance\n\u001b[31m');
     expect(await send({ url: `${url}/x`, method: 'POST' })).toEqual({
       kind: 'retry',
@@ -217,11 +217,11 @@ describe('answers', () => {
     });
   });
 
-  it('does not know what a gateway lost', async () => {
+  it('treats the effect of a gateway timeout as unknown', async () => {
     expect(await send({ url: await answering(504) })).toMatchObject({ kind: 'retry', round: 'Unclear' });
   });
 
-  it('keeps 1000 characters and never half of one [S3.19]', async () => {
+  it('keeps 1000 characters and never splits one [S3.19]', async () => {
     const url = await answering(200, {}, 'é🚒'.repeat(100_000));
     const result = await send({ url });
     const body = result.kind === 'succeeded' ? (result.outputs?.httpResponse?.body ?? '') : '';
@@ -229,7 +229,7 @@ describe('answers', () => {
     expect(body).toBe('é🚒'.repeat(500));
   });
 
-  it('reads no more than it keeps use for [SEC7] [S3.19]', async () => {
+  it('stops reading a body that exceeds the limit [SEC7] [S3.19]', async () => {
     let written = 0;
     const { url } = await serve((_request, response) => {
       const chunk = Buffer.alloc(65_536, 'x');
@@ -249,7 +249,7 @@ describe('answers', () => {
     expect(written).toBeLessThan(64 * 1024 * 1024);
   });
 
-  it('survives bytes that are no text and shows none that cannot be decompressed [SEC7]', async () => {
+  it('tolerates invalid UTF-8 and omits a body that cannot be decompressed [SEC7]', async () => {
     const raw = await serve((_request, response) => response.end(Buffer.from([0x61, 0xff, 0xc3, 0x00])));
     expect(await send({ url: raw.url })).toMatchObject({ outputs: { httpResponse: { body: 'a��' } } });
     const torn = await serve((_request, response) =>
@@ -265,19 +265,19 @@ describe('answers', () => {
     ['deflate', deflateSync],
     ['deflate', deflateRawSync],
     ['br', brotliCompressSync],
-  ])('are decompressed: %s [F15] [S3.19]', async (coding, compress) => {
+  ])('decompresses %s [S3.19]', async (coding, compress) => {
     const { url } = await serve((_request, response) =>
       response.writeHead(200, { 'content-encoding': coding }).end(compress('{"ok":true}')),
     );
     expect(await send({ url })).toMatchObject({ outputs: { httpResponse: { body: '{"ok":true}' } } });
   });
 
-  it('have an empty text for a body when they are empty [F15] [S3.19]', async () => {
+  it('records an empty body as an empty string [S3.19]', async () => {
     const { url } = await serve((_request, response) => response.writeHead(204).end());
     expect(await send({ url })).toMatchObject({ outputs: { httpResponse: { statusCode: 204, body: '' } } });
   });
 
-  it('unfold no further than 1 MiB, however much there would be [F15] [SEC7] [S3.19]', async () => {
+  it('decompresses at most 1 MiB [SEC7] [S3.19]', async () => {
     const bomb = gzipSync(Buffer.alloc(64 * 1024 * 1024, 'x'));
     const { url } = await serve((_request, response) =>
       response.writeHead(200, { 'content-encoding': 'gzip' }).end(bomb),
@@ -287,7 +287,7 @@ describe('answers', () => {
     expect(process.memoryUsage().rss - before).toBeLessThan(32 * 1024 * 1024);
   });
 
-  it('is given up with the attempt when it drips for ever [SEC7]', async () => {
+  it('abandons an endless response when the attempt is aborted [SEC7]', async () => {
     let closed = 0;
     const { url } = await serve((_request, response) => {
       response.writeHead(200);
@@ -307,7 +307,7 @@ describe('answers', () => {
     await expect.poll(() => closed, { timeout: 10_000 }).toBe(1);
   });
 
-  it('counts only from a server whose certificate is good, unless an action says otherwise [SEC7]', async () => {
+  it('requires a valid certificate unless the action sets insecureSkipVerify [SEC7]', async () => {
     let asked = 0;
     const url = await serveTls((_request, response) => {
       asked += 1;
@@ -318,14 +318,14 @@ describe('answers', () => {
     expect(await send({ url, insecureSkipVerify: true })).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('reads the characters that the server announces', async () => {
+  it('decodes the body with the charset that the server declares', async () => {
     const { url } = await serve((_request, response) =>
       response.writeHead(200, { 'content-type': 'text/plain; charset=gbk' }).end(Buffer.from([0xd6, 0xd0])),
     );
     expect(await send({ url })).toMatchObject({ outputs: { httpResponse: { body: '中' } } });
   });
 
-  it('refuses a header bomb for good [SEC7]', async () => {
+  it('fails permanently on oversized headers [SEC7]', async () => {
     const url = await listen(
       createTcpServer((socket) => {
         socket.on('error', () => undefined);
@@ -340,8 +340,8 @@ describe('answers', () => {
   });
 });
 
-describe('no answer', () => {
-  it('knows that a refused connection had no effect, which says nothing of an attempt before it', async () => {
+describe('no response', () => {
+  it('treats a refused connection as having no effect, without assuming the same of earlier attempts', async () => {
     const { url } = await serve(() => undefined);
     closers.splice(0).forEach((close) => close());
     expect(await send({ url })).toMatchObject({
@@ -351,7 +351,7 @@ describe('no answer', () => {
     });
   });
 
-  it('does not know what a reset connection did', async () => {
+  it('treats the effect of a reset connection as unknown', async () => {
     const url = await listen(
       createTcpServer((socket) => {
         socket.on('error', () => undefined);
@@ -361,7 +361,7 @@ describe('no answer', () => {
     expect(await send({ url })).toMatchObject({ kind: 'retry', reason: 'ConnectionLost', round: 'Unclear' });
   });
 
-  it('does not take half an answer for an answer', async () => {
+  it('does not accept a truncated response', async () => {
     const { url } = await serve((_request, response) => {
       response.writeHead(200, { 'content-length': '10' });
       response.write('half', () => response.destroy());
@@ -380,7 +380,7 @@ describe('no answer', () => {
     expect(await send({ url, method: 'POST' }, { signal })).toEqual({
       kind: 'interrupted',
       effect: 'Unknown',
-      message: `POST ${url}/ has not answered`,
+      message: `POST ${url}/ has not responded`,
     });
   });
 
@@ -402,7 +402,7 @@ describe('redirects', () => {
     expect(seen).toHaveLength(6);
   });
 
-  it('keeps method and body for 307, and never makes a GET of a POST [F15] [S3.21]', async () => {
+  it('keeps the method and body on a 307, and never turns a POST into a GET [S3.21]', async () => {
     const { url, seen } = await serve((request, response) => {
       if (request.url === '/end') response.end('ok');
       else response.writeHead(Number(request.url.slice(1)), { location: '/end' }).end();
@@ -423,7 +423,7 @@ describe('redirects', () => {
     expect(seen.filter((request) => request.url === '/end')).toMatchObject([{ method: 'POST', body: 'x' }]);
   });
 
-  it('does not follow to an address that is not allowed [SEC5] [S3.20]', async () => {
+  it('does not follow a redirect to a blocked address [SEC5] [S3.20]', async () => {
     const { url } = await serve((_request, response) =>
       response.writeHead(307, { location: 'http://169.254.169.254/latest' }).end(),
     );
@@ -434,7 +434,7 @@ describe('redirects', () => {
     });
   });
 
-  it('does not follow from an encrypted connection to one that is not [SEC5]', async () => {
+  it('does not follow a redirect from HTTPS to HTTP [SEC5]', async () => {
     const plain = await serve((_request, response) => response.end('ok'));
     const url = await serveTls((_request, response) =>
       response.writeHead(307, { location: plain.url }).end(),
@@ -447,7 +447,7 @@ describe('redirects', () => {
     expect(plain.seen).toEqual([]);
   });
 
-  it('takes no body, header or secret to another origin [F15] [SEC6] [S3.21]', async () => {
+  it('sends no body, header or secret to another origin [SEC6] [S3.21]', async () => {
     const other = await serve((_request, response) => response.end('ok'));
     const { url } = await serve((_request, response) =>
       response.writeHead(307, { location: other.url }).end(),
@@ -462,7 +462,7 @@ describe('redirects', () => {
     expect(await send({ url })).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('never shows a password that a redirect names [F15] [S3.22]', async () => {
+  it('never reports a password in a redirect URL [S3.22]', async () => {
     const { url } = await serve((_request, response) =>
       response.writeHead(302, { location: 'http://admin:hunter2@127.0.0.1:1/' }).end(),
     );
@@ -472,8 +472,8 @@ describe('redirects', () => {
   });
 });
 
-describe('what is no HTTP [S3.23]', () => {
-  it('is said and final when it is another protocol [F15]', async () => {
+describe('protocol mismatches [S3.23]', () => {
+  it('fails permanently and reports the banner when the server uses another protocol', async () => {
     const url = await listen(
       createTcpServer((socket) => {
         socket.on('error', () => undefined);
@@ -487,14 +487,14 @@ describe('what is no HTTP [S3.23]', () => {
     });
   });
 
-  it('is said and final when TLS meets a plain port [F15]', async () => {
+  it('fails permanently when HTTPS is sent to a plain HTTP port', async () => {
     const { url } = await serve((_request, response) => response.end());
     const result = await send({ url: url.replace('http:', 'https:') });
     expect(result).toMatchObject({ kind: 'failed', reason: 'TLSError', effect: 'None' });
     expect(JSON.stringify(result)).toContain('does not speak TLS');
   });
 
-  it('is said and final when a plain request meets TLS [F15]', async () => {
+  it('fails permanently when plain HTTP is sent to a TLS port', async () => {
     const url = await serveTls((_request, response) => response.end());
     const result = await send({ url: url.replace('https:', 'http:'), method: 'POST', body: 'x' });
     expect(result).toMatchObject({ kind: 'failed', reason: 'InvalidResponse', effect: 'None' });
@@ -502,8 +502,8 @@ describe('what is no HTTP [S3.23]', () => {
   });
 });
 
-describe('where a request goes', () => {
-  it('is not told by a Host of its own [F15] [S3.23]', async () => {
+describe('the destination of a request', () => {
+  it('cannot be overridden with a Host header [S3.23]', async () => {
     const { url, seen } = await serve((_request, response) => response.end());
     expect(await send({ url, headers: { Host: 'other.example' } })).toMatchObject({
       kind: 'failed',
@@ -516,7 +516,7 @@ describe('where a request goes', () => {
 });
 
 describe('secrets', () => {
-  it('appear in nothing that is reported [SEC9] [S3.20] [S3.24]', async () => {
+  it('are redacted from the result [SEC9] [S3.20] [S3.24]', async () => {
     const { url } = await serve((request, response) =>
       response.writeHead(500).end(JSON.stringify({ you: request.headers, at: request.url })),
     );
@@ -529,7 +529,7 @@ describe('secrets', () => {
     expect(JSON.stringify(result)).toContain('[redacted]');
   });
 
-  it('say what is missing and what is there', async () => {
+  it('fail the action with a clear error if they are missing or invalid', async () => {
     const headersFrom = [{ name: 'X-Token', secretKeyRef: { name: 's', key: 'token' } }];
     const { url } = await serve((_request, response) => response.end());
     expect(await send({ url, headersFrom })).toMatchObject({
@@ -550,7 +550,7 @@ describe('secrets', () => {
     ['api.example.org, 127.0.0.1', 'succeeded'],
     ['*.example.org', 'failed'],
     ['', 'failed'],
-  ])('go to no host but those that the Secret allows: %j [SEC6]', async (hosts, kind) => {
+  ])('are sent only to the hosts that the Secret allows: %j [SEC6]', async (hosts, kind) => {
     const { url } = await serve((_request, response) => response.end());
     const result = await send(
       {

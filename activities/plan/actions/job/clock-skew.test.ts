@@ -1,4 +1,4 @@
-/** What an API server whose clock is not the worker's has written: bounds hold by the server's clock. */
+/** Time limits are measured on the API server's clock, even when it differs from the worker's. */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -21,7 +21,7 @@ const KINDS: Record<string, object> = {
   '/apis/batch/v1': { resources: [{ name: 'jobs', kind: 'Job', namespaced: true }] },
 };
 
-/** An API server that keeps these pods and no Job, and whose clock is so far ahead of this machine's. */
+/** Starts an API server that has the given pods, no Jobs, and a clock that is `aheadMs` ahead of this machine's. */
 async function serve(aheadMs: number, pods: (now: number) => KubeObject[]): Promise<KubeClient> {
   const now = (): number => Date.now() + aheadMs;
   const items = pods(now());
@@ -30,7 +30,7 @@ async function serve(aheadMs: number, pods: (now: number) => KubeObject[]): Prom
     const { pathname, searchParams } = new URL(url, 'http://localhost');
     const named = items.find(({ metadata }) => pathname.endsWith(`/pods/${metadata.name}`));
     const list = { metadata: { resourceVersion: '1' }, items: pathname.endsWith('/pods') ? items : [] };
-    // Nothing changes: a watch hears nothing.
+    // Nothing changes, so a watch receives no events.
     if (searchParams.get('watch') === 'true') response.flushHeaders();
     else response.end(JSON.stringify(KINDS[pathname] ?? named ?? list));
   });
@@ -70,7 +70,7 @@ const terminating =
 describe.each([
   ['ahead of', 300_000],
   ['behind', -300_000],
-])('an API server whose clock is five minutes %s that of the worker', (_, aheadMs) => {
+])('an API server whose clock is five minutes %s the worker\'s', (_, aheadMs) => {
   const toDelete = async (secondsAgo: number, finalizerWaitMs: number) =>
     deleteObject(
       await serve(aheadMs, terminating(secondsAgo)),
@@ -78,13 +78,13 @@ describe.each([
       {
         signal: AbortSignal.timeout(5_000),
         finalizerWaitMs,
-        // An attempt ends 1.5 s before it.
+        // An attempt ends 1.5 s before its deadline.
         deadline: Date.now() + 1_700,
         beforeEffect: () => undefined,
       },
     );
 
-  it('tells how long finalizers have been waited for [F9]', async () => {
+  it('measures the wait for finalizers on the server clock', async () => {
     expect(await toDelete(60, 120_000)).toMatchObject({ kind: 'terminating', final: false });
     expect(await toDelete(65, 30_000)).toMatchObject({
       kind: 'terminating',
@@ -117,7 +117,7 @@ describe.each([
     return { result: await jobHandler.settle(attempt), said };
   };
 
-  it('tells how long the pods of a Job may still take [F9]', async () => {
+  it('measures the wait for a Job\'s pods on the server clock', async () => {
     const { result, said } = await settled(5, 'cancelled');
     expect(result).toMatchObject({ kind: 'retry', reason: 'PodsRemain' });
     expect(said[0]).toBe(
@@ -127,14 +127,14 @@ describe.each([
       kind: 'failed',
       outputs: { stopUnconfirmed: ['pod shop/a on node n1'] },
       message: expect.stringMatching(
-        /^StopUnconfirmed: Job shop\/j is gone, its stage was ended from outside, but 10s/,
+        /^StopUnconfirmed: Job shop\/j is gone, its stage was terminated externally, but these pods still exist 10s/,
       ),
     });
   });
 
-  it('counts for a run that an earlier release began, too, which does not say why [F9]', async () => {
+  it('also applies the limit to a run from an earlier release, which records no cause', async () => {
     expect((await settled(15)).result).toMatchObject({
-      message: expect.stringMatching(/^StopUnconfirmed: Job shop\/j is gone, but 10s after their grace/),
+      message: expect.stringMatching(/^StopUnconfirmed: Job shop\/j is gone, but these pods still exist 10s after their grace/),
     });
   });
 });

@@ -25,7 +25,7 @@ interface Watched {
   said: string[];
 }
 
-/** Waits for pods of which each look finds the next of these; the last one stays. */
+/** Waits for pods. Each poll returns the next of the given results, and the last one repeats. */
 async function wait(
   looks: Look[],
   options: Partial<Omit<PodsWait, 'shown' | 'find' | 'say'>> = {},
@@ -56,15 +56,15 @@ async function wait(
 const forbidden = new KubeError('pods is forbidden', { code: 403, reason: 'Forbidden' });
 const away = new KubeError('away', { code: 503, reason: 'HTTP503' });
 
-describe('waiting for the pods of a Job that was stopped [F9]', () => {
-  it('ends at once where all that are there have ended', async () => {
+describe('waiting for the pods of a stopped Job', () => {
+  it('returns immediately if all pods have terminated', async () => {
     expect(await wait([[pod('a', 'Failed', 0), pod('b', 'Succeeded')]])).toMatchObject({
       end: { kind: 'quiet' },
       looks: 1,
     });
   });
 
-  it('looks twice where there is none: one may come of a Job that was just made', async () => {
+  it('polls twice if there are no pods, because a new Job may still create one', async () => {
     expect(await wait([[], [pod('late', 'Running')], []])).toMatchObject({
       end: { kind: 'quiet' },
       looks: 3,
@@ -73,7 +73,7 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     expect(await wait([[]])).toMatchObject({ end: { kind: 'quiet' }, looks: 2 });
   });
 
-  it('goes on while a pod is Terminating, whatever its phase was, and names it', async () => {
+  it('keeps waiting while a pod is Terminating, and reports the pod', async () => {
     const { end, said } = await wait([[pod('a', 'Running', 0), pod('b', 'Failed')], []]);
     expect(end).toEqual({ kind: 'quiet' });
     expect(said).toEqual([
@@ -81,7 +81,7 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     ]);
   });
 
-  it('gives up so long past the end of their grace, and names pods and nodes [S3.27]', async () => {
+  it('gives up when the wait after the grace period expires, and lists the pods and nodes [S3.27]', async () => {
     const { end, looks } = await wait([[pod('a', 'Running', 11)]], { waitMs: 10_000 });
     expect(looks).toBe(1);
     expect(end).toMatchObject({
@@ -91,7 +91,7 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     });
   });
 
-  it('counts the grace of a pod that nobody has deleted from when its Job was', async () => {
+  it('counts the grace period from the deletion of the Job if the pod itself was not deleted', async () => {
     const { metadata, status } = pod('a', 'Running');
     const slow: Pod = { metadata, spec: { terminationGracePeriodSeconds: 600 }, status: status ?? {} };
     const signal = AbortSignal.timeout(100);
@@ -106,14 +106,14 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
   it.each([
     ['ahead of', -300_000],
     ['behind', 300_000],
-  ])('goes by the clock of the API server where that of the worker is five minutes %s it', async (_, ms) => {
+  ])('uses the API server\'s clock when the worker\'s clock is five minutes %s it', async (_, ms) => {
     const now = (): number => Date.now() + ms;
     const options = { now, stoppedAt: now(), waitMs: 10_000 };
     const deleted = (secondsAgo: number): Pod[] => [pod('a', 'Running', secondsAgo - ms / 1000)];
     const signal = AbortSignal.timeout(50);
     expect((await wait([deleted(9)], { ...options, signal })).end).toMatchObject({ kind: 'waiting' });
     expect((await wait([deleted(11)], options)).end).toMatchObject({ kind: 'unconfirmed' });
-    // Those that nobody has deleted, and those that may not be seen.
+    // The same applies to pods that were not deleted and to pods that cannot be listed.
     const stoppedAt = now() - 41_000;
     expect((await wait([[pod('a', 'Running')]], { ...options, stoppedAt })).end).toMatchObject({
       kind: 'unconfirmed',
@@ -121,7 +121,7 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     expect((await wait([forbidden], { ...options, stoppedAt })).end).toMatchObject({ kind: 'unconfirmed' });
   });
 
-  it('goes on through an outage of the API', async () => {
+  it('keeps waiting through an API server outage', async () => {
     expect(await wait([away, [pod('a', 'Running', 0)], [pod('a', 'Failed', 0)]])).toMatchObject({
       end: { kind: 'quiet' },
       looks: 3,
@@ -129,9 +129,9 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     });
   });
 
-  it('waits for the grace of the template where pods may not be listed [S3.27]', async () => {
+  it('waits for the template\'s grace period if listing pods is forbidden [S3.27]', async () => {
     const { end, said } = await wait([forbidden], { graceMs: 600 });
-    expect(said[0]).toContain('their grace is waited for');
+    expect(said[0]).toContain('waits for their grace period');
     expect(end).toMatchObject({
       kind: 'unconfirmed',
       places: ['Job shop/j'],
@@ -139,7 +139,7 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     });
   });
 
-  it('says how far it is when it is ended', async () => {
+  it('reports its progress when it is aborted', async () => {
     const signal = AbortSignal.timeout(50);
     expect((await wait([[pod('a', 'Running', 0)]], { signal })).end).toMatchObject({
       kind: 'waiting',
@@ -148,7 +148,7 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
   });
 });
 
-describe('what has become of a Job [F9]', () => {
+describe('the description of what happened to a Job', () => {
   it.each<[StopCause, string, string]>([
     [
       { kind: 'cancelled' },
@@ -162,18 +162,18 @@ describe('what has become of a Job [F9]', () => {
     ],
     [
       { kind: 'interrupted' },
-      'was deleted because its action ended without an answer',
+      'was deleted because its action ended without a result',
       "is gone, its action ended without a result",
     ],
     [
       { kind: 'stageEnded' },
-      'was deleted because its stage was ended from outside',
+      'was deleted because its stage was terminated externally',
       "is gone, its stage was terminated externally",
     ],
     [{ kind: 'undone' }, 'was deleted to undo its action', 'is gone, its action is undone'],
     [
       { kind: 'displaced' },
-      'was left by an earlier run and was deleted to make room',
+      'was left by an earlier run and was deleted to make way for this one',
       'was left by an earlier run and is gone',
     ],
     [
@@ -182,12 +182,12 @@ describe('what has become of a Job [F9]', () => {
       "was deleted by another client or by its TTL",
     ],
     [{ kind: 'unknown' }, 'was deleted', 'is gone'],
-  ])('is said for $kind', (cause, deleted, gone) => {
+  ])('covers $kind', (cause, deleted, gone) => {
     expect(fateOf(cause, false)).toBe(deleted);
     expect(fateOf(cause, true)).toBe(gone);
   });
 
-  it('stands in everything that is said while its pods are waited for', async () => {
+  it('appears in every message while waiting for its pods', async () => {
     const fate = 'was deleted to undo its action';
     const { end, said } = await wait([away, [pod('a', 'Running', 0)], [pod('a', 'Running', 11)]], {
       fate,
@@ -203,7 +203,7 @@ describe('what has become of a Job [F9]', () => {
 });
 
 describe('graceOf', () => {
-  it('is what the pod names, else what Kubernetes grants', () => {
+  it('returns the pod\'s grace period, or the Kubernetes default', () => {
     expect(graceOf({ terminationGracePeriodSeconds: 0 })).toBe(0);
     expect(graceOf({})).toBe(30_000);
     expect(graceOf(undefined)).toBe(30_000);

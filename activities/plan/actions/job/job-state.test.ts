@@ -10,7 +10,7 @@ const podOf = (status: Pod['status']): Pod => ({
   status: status ?? {},
 });
 
-/** An API with these pods, or one that refuses to list them: what a kubelet says cannot be had from a fake node. */
+/** A mock client that lists the given pods or rejects the list. A fake node cannot produce real kubelet statuses. */
 const api = (pods: Pod[] | KubeError): KubeClient =>
   ({
     list: () => (pods instanceof KubeError ? Promise.reject(pods) : Promise.resolve({ items: pods })),
@@ -22,7 +22,7 @@ const waiting = (reason: string, message?: string) => ({
   state: { waiting: { reason, ...(message !== undefined && { message }) } },
 });
 
-describe('what keeps the pods of a Job from running [F13] [S3.28]', () => {
+describe('why the pods of a Job are not running [S3.28]', () => {
   it.each<[string, Pod['status'], string]>([
     [
       'the scheduler',
@@ -40,12 +40,12 @@ describe('what keeps the pods of a Job from running [F13] [S3.28]', () => {
       'pod j-1 is not scheduled (Unschedulable: 0/3 nodes are available)',
     ],
     [
-      'the kubelet, of an image',
+      'the kubelet for an image pull',
       { phase: 'Pending', containerStatuses: [waiting('ErrImagePull', 'no such host')] },
       "pod j-1, container c is waiting: ErrImagePull: no such host",
     ],
     [
-      'the kubelet, of an init container',
+      'the kubelet for an init container',
       {
         phase: 'Pending',
         initContainerStatuses: [waiting('CrashLoopBackOff')],
@@ -53,13 +53,13 @@ describe('what keeps the pods of a Job from running [F13] [S3.28]', () => {
       },
       "pod j-1, container c is waiting: CrashLoopBackOff",
     ],
-  ])('is said by %s, while it waits and when it ends', async (_who, status, said) => {
+  ])('is reported from %s, both while waiting and at the end', async (_who, status, said) => {
     const kube = api([podOf({ phase: 'Succeeded' }), podOf(status)]);
     expect(await troubleOf(kube, job)).toBe(said);
     expect(await explainPods(api([podOf(status)]), job)).toBe(said);
   });
 
-  it('is nothing while a pod starts, and where pods may not be listed', async () => {
+  it('is empty while a pod is starting, and if listing pods is forbidden', async () => {
     const starting = podOf({ phase: 'Pending', containerStatuses: [waiting('ContainerCreating')] });
     expect(await troubleOf(api([starting]), job)).toBe('');
     const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
@@ -67,7 +67,7 @@ describe('what keeps the pods of a Job from running [F13] [S3.28]', () => {
   });
 });
 
-it('[F9] sees a pod that runs behind a hundred that have ended', async () => {
+it('finds a running pod that is listed after 100 terminated pods', async () => {
   const pods = [
     ...Array.from({ length: 100 }, () => podOf({ phase: 'Succeeded' })),
     podOf({ phase: 'Running' }),
