@@ -43,7 +43,7 @@ const deps: AttemptDeps = {
       notes.push(note);
     },
   },
-  // What is sealed and what is not is told apart in vouching.test.ts.
+  // Seal verification is tested separately.
   priors: NO_PRIOR_STORE,
   vouching: createVouching({ sealer: ownSealer(), acceptUnsealedUntil: new Date('2999-01-01') }),
 };
@@ -101,7 +101,7 @@ function attemptOn(info: Record<string, unknown> = {}): Server {
   return { environment, beats };
 }
 
-/** Runs attempts as the server does: each gets the last heartbeat of the one before. */
+/** Runs attempts as the Temporal server does: each receives the last heartbeat details of the previous one. */
 async function series(
   task: ActionTask,
   handler: Handler,
@@ -121,7 +121,7 @@ async function series(
   throw new Error('the series did not end');
 }
 
-describe('what an action that goes on says [F13] [S3.14]', () => {
+describe('progress notes of a running action [S3.14]', () => {
   const slow = (limit = 3, intervalMs = 5_000): ActionTask =>
     taskOf({ retry: { limit, intervalMs, backoffMultiplier: 1, maxIntervalMs: 86_400_000 } });
   const saidIn = async (work: () => Promise<unknown>): Promise<AttemptNote[]> => {
@@ -130,7 +130,7 @@ describe('what an action that goes on says [F13] [S3.14]', () => {
     return [...notes];
   };
 
-  it('is how the last attempt failed, the count, and when the next one comes', async () => {
+  it('report the last failure, the attempt count and the time of the next attempt', async () => {
     const before = Date.now();
     const said = await saidIn(() =>
       series(
@@ -141,11 +141,11 @@ describe('what an action that goes on says [F13] [S3.14]', () => {
     expect(said.map(({ retryCount }) => retryCount)).toEqual([1, 2, 3]);
     expect(said[0]).toMatchObject({ at: slow().at });
     const [, next = ''] =
-      /attempt 1 of 4 failed, the next one comes at (\S+): answered 503/.exec(said[0]?.message ?? '') ?? [];
+      /attempt 1 of 4 failed, retrying at (\S+): answered 503/.exec(said[0]?.message ?? '') ?? [];
     expect(Date.parse(next)).toBeGreaterThanOrEqual(before + 86_400_000);
   });
 
-  it('is nothing where the next attempt comes before it could be read, nor after a hundred', async () => {
+  it('are skipped if the retry interval is too short to read them, and stop after 100', async () => {
     expect(
       await saidIn(() =>
         series(
@@ -163,7 +163,7 @@ describe('what an action that goes on says [F13] [S3.14]', () => {
     expect(said).toHaveLength(100);
   });
 
-  it('is what the attempt waits for, where it is news', async () => {
+  it('report what the attempt is waiting for, without duplicates', async () => {
     const said = await saidIn(() =>
       series(
         slow(0),
@@ -179,7 +179,7 @@ describe('what an action that goes on says [F13] [S3.14]', () => {
 });
 
 describe('counting', () => {
-  it('makes limit + 1 attempts, raising the round after each definite failure [S3.8]', async () => {
+  it('makes limit + 1 attempts, incrementing the round after each definite failure [S3.8]', async () => {
     const keys: string[] = [];
     const { outcome, failures } = await series(
       taskOf(),
@@ -213,12 +213,12 @@ describe('counting', () => {
 
   it.each<[string, RoundAfter[], number[]]>([
     [
-      'is kept from an unclear failure on, whoever refuses later',
+      'is kept after an unclear failure, even if later attempts are refused',
       ['Unclear', 'Refused', 'Refused'],
       [0, 0, 0, 0],
     ],
-    ['is kept only from there on', ['Refused', 'Unclear', 'Refused'], [0, 1, 1, 1]],
-    ['is a new one once the effect was found to have ended', ['Unclear', 'Settled', 'Refused'], [0, 0, 1, 2]],
+    ['increments until the first unclear failure', ['Refused', 'Unclear', 'Refused'], [0, 1, 1, 1]],
+    ['increments again once the effect has been settled', ['Unclear', 'Settled', 'Refused'], [0, 0, 1, 2]],
   ])('the round %s [S3.8]', async (_, answers, expected) => {
     const rounds: number[] = [];
     const { outcome } = await series(
@@ -240,7 +240,7 @@ describe('counting', () => {
       { attempt: 4, heartbeatDetails: { failures: 2, round: 1, clearTo: 1 } },
       1,
     ],
-    ['given up for a shutdown', { attempt: 3, heartbeatDetails: { failures: 1, round: 1, clearTo: 1 } }, 1],
+    ['abandoned during a shutdown', { attempt: 3, heartbeatDetails: { failures: 1, round: 1, clearTo: 1 } }, 1],
   ])('a refusal keeps the round of an attempt that was %s [SEC12] [S3.8]', async (_, info, round) => {
     const { environment, beats } = attemptOn(info);
     const attempt = environment.run(
@@ -253,7 +253,7 @@ describe('counting', () => {
     expect(beats.at(-1)).toMatchObject({ round });
   });
 
-  it('keeps outputs of an earlier attempt and counts retries of a success', async () => {
+  it('keeps the outputs of an earlier attempt and counts the retries before a success', async () => {
     let calls = 0;
     const { outcome } = await series(
       taskOf(),
@@ -275,7 +275,7 @@ describe('counting', () => {
     expect(failed.outcome).toMatchObject({ phase: 'Failed', outputs });
   });
 
-  it('does not count lost attempts, but knows that they may have had their effect [S3.4]', async () => {
+  it('does not count lost attempts, but assumes that they may have taken effect [S3.4]', async () => {
     const details = { failures: 1, round: 1 };
     const { environment } = attemptOn({ attempt: 9, heartbeatDetails: details });
     const outcome = await environment.run(
@@ -287,7 +287,7 @@ describe('counting', () => {
     expect(outcome).toMatchObject({ message: 'round 1', effect: 'Unknown', retryCount: 1 });
   });
 
-  it('hands the memo of a handler to the next attempt of the same round only', async () => {
+  it('passes a handler\'s memo to the next attempt of the same round only', async () => {
     const seen: unknown[] = [];
     await series(
       taskOf(),
@@ -300,7 +300,7 @@ describe('counting', () => {
     expect(seen).toEqual([undefined, { call: 1 }, undefined, undefined]);
   });
 
-  it('waits as the policy says after each failure, whatever was lost between', async () => {
+  it('follows the retry policy\'s backoff regardless of lost attempts', async () => {
     for (const [attempt, failures, delay] of [
       [1, 0, 5000],
       [2, 1, 10_000],
@@ -318,7 +318,7 @@ describe('counting', () => {
     }
   });
 
-  it('asks for a longer wait only when Retry-After exceeds the policy, and never beyond its cap [S3.6]', async () => {
+  it('waits longer only if Retry-After exceeds the backoff, and never beyond the maximum interval [S3.6]', async () => {
     for (const [afterMs, delay] of [
       [1000, 5000],
       [60_000, 60_000],
@@ -338,7 +338,7 @@ describe('counting', () => {
 });
 
 describe('totalTimeout', () => {
-  it('ends a series when the next attempt could not begin in time [S3.2]', async () => {
+  it('stops retrying if the next attempt could not start in time [S3.2]', async () => {
     const { environment } = attemptOn({ scheduledTimestampMs: Date.now() - 7000 });
     const outcome = await environment.run(
       runAction,
@@ -408,7 +408,7 @@ describe('interruptions', () => {
     await running;
   });
 
-  it('turns a cancel into a result with outputs', async () => {
+  it('turns a cancellation into a result with outputs', async () => {
     const { environment } = attemptOn();
     const running = environment.run(runAction, taskOf(), untilAborted(interrupted), deps);
     await vi.advanceTimersByTimeAsync(500);
@@ -424,7 +424,7 @@ describe('interruptions', () => {
     });
   });
 
-  it('lets a success win against a cancel', async () => {
+  it('reports a success that races with a cancellation', async () => {
     const { environment } = attemptOn();
     const running = environment.run(
       runAction,
@@ -437,7 +437,7 @@ describe('interruptions', () => {
     expect(await running).toMatchObject({ phase: 'Succeeded' });
   });
 
-  it('leaves to settle what a cancel could not stop', async () => {
+  it('defers to settle if a cancellation could not stop the effect', async () => {
     const { environment } = attemptOn();
     const handler = untilAborted(() => {
       throw new Error('never reached');
@@ -459,7 +459,7 @@ describe('interruptions', () => {
   it.each([
     ['a lost attempt', { attempt: 3, heartbeatDetails: { failures: 1, round: 0 } }],
     ['an ambiguous failure', { attempt: 2, heartbeatDetails: { failures: 1, round: 0, effect: 'Unknown' } }],
-  ])('leaves to settle what %s may have left, when the cancel comes before it was seen', async (_, info) => {
+  ])('defers to settle if it is canceled before it has seen the effect of %s', async (_, info) => {
     const { environment } = attemptOn(info);
     const handler = untilAborted(() => ({ kind: 'interrupted', effect: 'None' }));
     const running = environment.run(runAction, taskOf(), handler, deps);
@@ -469,7 +469,7 @@ describe('interruptions', () => {
     await ended;
   });
 
-  it('counts a timeout as a failure that may have had its effect [S3.1]', async () => {
+  it('counts a timeout as a failure that may have taken effect [S3.1]', async () => {
     const { environment, beats } = attemptOn({ scheduledTimestampMs: Date.now() });
     const running = environment.run(runAction, taskOf({ timeoutMs: 2000 }), untilAborted(interrupted), deps);
     const ended = expect(running).rejects.toMatchObject({ type: 'Timeout', message: 'x waits' });
@@ -478,7 +478,7 @@ describe('interruptions', () => {
     expect(beats.at(-1)).toMatchObject({ failures: 1, round: 0, effect: 'Unknown', outputs });
   });
 
-  it('leaves to settle, for good, what goes on after a timeout [F9]', async () => {
+  it('defers to settle, without retrying, if the effect continues after a timeout', async () => {
     const { environment } = attemptOn();
     const remains = (): AttemptResult => ({
       kind: 'interrupted',
@@ -497,7 +497,7 @@ describe('interruptions', () => {
     await ended;
   });
 
-  it('keeps the key after a timeout before the effect: an attempt before it may have had one', async () => {
+  it('keeps the key after a timeout before the effect, because an earlier attempt may have taken effect', async () => {
     const { environment, beats } = attemptOn({
       attempt: 2,
       heartbeatDetails: { failures: 1, round: 0, effect: 'Unknown' },
@@ -514,7 +514,7 @@ describe('interruptions', () => {
     ['WORKER_SHUTDOWN', { workerShutdown: true }, 'WorkerShutdown', 'shutdown'],
     ['CANCELLED', { paused: true }, 'Paused', 'paused'],
     ['NOT_FOUND', { notFound: true, cancelRequested: true }, 'WorkerShutdown', 'shutdown'],
-  ])('takes up an attempt again after %s without counting it', async (reason, details, type, seen) => {
+  ])('retries an attempt after %s without counting it', async (reason, details, type, seen) => {
     const { environment, beats } = attemptOn();
     let abortReason: unknown;
     const running = environment.run(
@@ -534,7 +534,7 @@ describe('interruptions', () => {
     expect(beats.at(-1)).toMatchObject({ failures: 0, round: 0 });
   });
 
-  it('gives up before the effect when the process stood still for longer than the server waits [SEC12] [S3.10]', async () => {
+  it('aborts before the effect if the process stalled for longer than the heartbeat timeout [SEC12] [S3.10]', async () => {
     const { environment } = attemptOn({ heartbeatTimeoutMs: 8000 });
     const effect = vi.fn();
     const running = environment.run(
@@ -552,7 +552,7 @@ describe('interruptions', () => {
     expect(effect).not.toHaveBeenCalled();
   });
 
-  it('notices standing still also when a heartbeat comes first', async () => {
+  it('also detects a stall when a heartbeat comes first', async () => {
     const { environment } = attemptOn({ heartbeatTimeoutMs: 8000 });
     const running = environment.run(
       runAction,
@@ -568,7 +568,7 @@ describe('interruptions', () => {
   });
 });
 
-describe('what ends an action without its effect', () => {
+describe('actions that end without taking effect', () => {
   const once = (
     task: ActionTask,
     handler: Handler,
@@ -589,7 +589,7 @@ describe('what ends an action without its effect', () => {
     expect(run).not.toHaveBeenCalled();
   });
 
-  it('fails without a service account unless the controller may act itself [S1.5]', async () => {
+  it('fails without a service account unless the controller\'s identity is allowed [S1.5]', async () => {
     const run = vi.fn();
     expect(await once(taskOf(), handlerOf(run), { controllerIdentity: false })).toMatchObject({
       reason: 'NoServiceAccount',
@@ -599,7 +599,7 @@ describe('what ends an action without its effect', () => {
   });
 
   it.each(['', ' ', '\t', 'Admin', 'a b', 'system:masters'])(
-    'never acts as %j',
+    'never impersonates %j',
     async (serviceAccountName) => {
       const run = vi.fn();
       const task = taskOf();
@@ -609,18 +609,18 @@ describe('what ends an action without its effect', () => {
     },
   );
 
-  it('acts as the service account in the namespace of the plan [S1.5]', async () => {
+  it('impersonates the service account in the plan\'s namespace [S1.5]', async () => {
     const task = taskOf();
     impersonated.length = 0;
     await once(
       { ...task, run: { ...task.run, serviceAccountName: 'dr-runner' } },
       handlerOf(() => ({ kind: 'succeeded' })),
     );
-    // No groups: the API server knows those of a service account.
+    // No groups are sent, because the API server derives those of a service account.
     expect(impersonated).toEqual([{ user: 'system:serviceaccount:plans:dr-runner' }]);
   });
 
-  it('explains a refusal of the API and does not try again', async () => {
+  it('explains a Forbidden error and does not retry', async () => {
     const outcome = await once(
       taskOf(),
       handlerOf((attempt) => {
@@ -635,7 +635,7 @@ describe('what ends an action without its effect', () => {
     expect(outcome.message).toContain('grant the controller');
   });
 
-  it('tries again when the API is away, keeping the round [S3.6]', async () => {
+  it('retries in the same round when the API server is unavailable [S3.6]', async () => {
     const { environment, beats } = attemptOn();
     const handler = handlerOf(() => {
       throw new KubeError('cannot be reached', { code: 0, reason: 'Unreachable' });
@@ -646,7 +646,7 @@ describe('what ends an action without its effect', () => {
     expect(beats.at(-1)).toMatchObject({ failures: 1, round: 0 });
   });
 
-  it('shows a fault of the program as one', async () => {
+  it('reports a programming error as InternalError', async () => {
     const { environment } = attemptOn();
     const handler = handlerOf(() => {
       throw new TypeError('x is undefined');
@@ -663,7 +663,7 @@ describe('undo, settle and capture', () => {
   const undone = taskOf({ direction: 'undo', round: 1 });
   undone.run = { ...undone.run, operation: 'Revert', target: { name: 'old', uid: 'target-uid' } };
 
-  it('undoes with the custom rollback where there is one, under the key of what is undone [S5.47]', async () => {
+  it('uses the custom rollback if there is one, keyed by the run being undone [S5.47]', async () => {
     const seen: Attempt[] = [];
     const handler = handlerOf((attempt) => {
       seen.push(attempt);
@@ -677,7 +677,7 @@ describe('undo, settle and capture', () => {
     expect(seen[0]?.action).toMatchObject({ name: 'step-rollback', http: { url: 'http://x' } });
   });
 
-  it('uses the automatic inverse otherwise, whatever `when` says', async () => {
+  it('uses the automatic inverse otherwise, regardless of `when`', async () => {
     const task = { ...undone, body: { action: { name: 'step', type: 'HTTP', when: 'false' }, params: {} } };
     const outcome = await attemptOn().environment.run(
       runAction,
@@ -688,7 +688,7 @@ describe('undo, settle and capture', () => {
     expect(outcome).toMatchObject({ phase: 'Skipped', reason: 'Undo' });
   });
 
-  it('settles without asking `when`, and goes on until it is done', async () => {
+  it('settles without evaluating `when`, and retries until it is done', async () => {
     const task = taskOf({}, { when: 'false' });
     const handler = handlerOf(() => retry());
     const outcome = await attemptOn({ attempt: 7 }).environment.run(settleAction, task, handler, deps);
@@ -700,7 +700,7 @@ describe('undo, settle and capture', () => {
     );
   });
 
-  it('does not take for harmless what it cannot look at [F9]', async () => {
+  it('reports an unknown effect if settle cannot read the object', async () => {
     const handler = handlerOf(() => retry());
     handler.settle = () =>
       Promise.reject(new KubeError('jobs is forbidden', { code: 403, reason: 'Forbidden' }));
@@ -710,14 +710,14 @@ describe('undo, settle and capture', () => {
       phase: 'Failed',
       reason: 'Forbidden',
       effect: 'Unknown',
-      message: expect.stringMatching(/could not be found out: jobs is forbidden/),
+      message: expect.stringMatching(/could not determine whether it took effect: jobs is forbidden/),
     });
     handler.settle = () =>
       Promise.resolve({ kind: 'failed', reason: 'Interrupted', message: 'nothing', effect: 'None' });
     expect(await settled()).toMatchObject({ effect: 'None', message: 'nothing' });
   });
 
-  it('waits for pods as often as it takes, and gives up what cannot be found out of a Job [F9]', async () => {
+  it('waits for pods without a retry limit, but gives up if the Job\'s state cannot be determined', async () => {
     const handler = handlerOf(() => retry());
     const settled = (memo: Record<string, number>): Promise<ActionOutcome> =>
       attemptOn({ attempt: 900, heartbeatDetails: { failures: 0, round: 0, memo } }).environment.run(
@@ -738,7 +738,7 @@ describe('undo, settle and capture', () => {
     });
   });
 
-  it('captures where the type can, and passes on why it could not [S3.15]', async () => {
+  it('captures the prior state if the action type supports it, and reports capture failures [S3.15]', async () => {
     const handler = handlerOf(() => retry());
     const capture = (): Promise<unknown> =>
       attemptOn().environment.run(captureAction, taskOf(), handler, deps);

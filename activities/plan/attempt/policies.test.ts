@@ -14,7 +14,7 @@ afterEach(() => {
 const gone = new KubeError('down', { code: 0, reason: 'Unreachable' });
 const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name: 'r' } };
 
-it('are read once in five seconds, and anew when they are forgotten', async () => {
+it('caches policies for five seconds, or until they are invalidated', async () => {
   const list = vi.fn().mockResolvedValue({ items: [] });
   const policies = createPolicies({ list } as unknown as KubeClient);
   await Promise.all([policies.of('a'), policies.of('b')]);
@@ -28,7 +28,7 @@ it('are read once in five seconds, and anew when they are forgotten', async () =
   expect((await policies.of('a')).refuseObject(role)).toBeUndefined();
 });
 
-it('hold on while the API server is away, but are never guessed', async () => {
+it('uses cached policies while the API server is unavailable, and fails if there are none', async () => {
   const list = vi.fn().mockRejectedValue(gone);
   const policies = createPolicies({ list } as unknown as KubeClient);
   await expect(policies.of('a')).rejects.toBe(gone);
@@ -42,14 +42,14 @@ it('hold on while the API server is away, but are never guessed', async () => {
   await expect(policies.of('a')).rejects.toBe(forbidden);
 });
 
-it('are none where the cluster does not know the kind', async () => {
+it('applies no policies if the DRPolicy CRD is not installed', async () => {
   const list = vi.fn().mockRejectedValue(new KubeError('?', { code: 404, reason: 'KindNotFound' }));
   const policy = await createPolicies({ list } as unknown as KubeClient).of('a');
   expect(policy.refuseHost('x', 443)).toBeUndefined();
   expect(policy.refuseObject(role)).toContain('refused as RBAC');
 });
 
-it('keep a client from every kind of write, and from no read', async () => {
+it('guards every kind of write, but no reads', async () => {
   const sent = vi.fn().mockResolvedValue(undefined);
   const kube = guarded(
     {

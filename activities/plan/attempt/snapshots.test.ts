@@ -22,7 +22,7 @@ const ref: SnapshotRef = {
   parts: encoded.parts.length,
 };
 
-/** A store over what `get` answers, and how often it was asked. */
+/** Creates a snapshot store backed by `get`, and counts the calls. */
 function storeOver(get: (call: number) => unknown): {
   read: () => Promise<Snapshot>;
   asked: () => number;
@@ -47,7 +47,7 @@ describe('snapshots', () => {
     expect(store.asked()).toBe(1);
   });
 
-  it('are asked for again after the API was away', async () => {
+  it('are read again after an API server outage', async () => {
     const store = storeOver((call) => {
       if (call === 1) throw new KubeError('away', { code: 0, reason: 'Unreachable' });
       return stored;
@@ -64,13 +64,13 @@ describe('snapshots', () => {
       'SHA-256',
     ],
     [
-      'may not be read',
+      'is forbidden',
       () => {
         throw new KubeError('forbidden', { code: 403, reason: 'Forbidden' });
       },
       'grant the worker',
     ],
-  ])('that one %s is said for a person [SEC3]', async (_what, get, word) => {
+  ])('produce a helpful error if the snapshot %s [SEC3]', async (_what, get, word) => {
     const error: unknown = await storeOver(get)
       .read()
       .catch((thrown: unknown) => thrown);

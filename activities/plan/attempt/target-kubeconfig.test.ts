@@ -32,8 +32,8 @@ const problem = (parts: Parts): string => {
   return read.ok ? 'fine' : read.problem;
 };
 
-describe('a kubeconfig of somebody else', () => {
-  it('is read with inline data, and only its current context', () => {
+describe('a user-supplied kubeconfig', () => {
+  it('is read with inline data, using only its current context', () => {
     const read = readTargetKubeconfig(kubeconfig({ cluster: { 'tls-server-name': 'kubernetes' } }));
     expect(read).toMatchObject({
       ok: true,
@@ -54,34 +54,34 @@ describe('a kubeconfig of somebody else', () => {
   it.each([
     ['user', { exec: { command: '/bin/sh' } }, /user "dr": exec is not allowed: it runs a program/],
     ['user', { 'auth-provider': { name: 'gcp' } }, /auth-provider is not allowed: it needs a plugin/],
-    ['user', { tokenFile: '/var/run/token' }, /tokenFile is not allowed: it names a file/],
-    ['user', { 'client-certificate': '/c' }, /client-certificate is not allowed: it names a file/],
-    ['user', { 'client-key': '/k' }, /client-key is not allowed: it names a file/],
-    ['user', { as: 'admin' }, /as is not allowed: it acts as somebody else/],
+    ['user', { tokenFile: '/var/run/token' }, /tokenFile is not allowed: it refers to a file/],
+    ['user', { 'client-certificate': '/c' }, /client-certificate is not allowed: it refers to a file/],
+    ['user', { 'client-key': '/k' }, /client-key is not allowed: it refers to a file/],
+    ['user', { as: 'admin' }, /as is not allowed: it impersonates another user/],
     ['user', { 'as-groups': ['system:masters'] }, /as-groups is not allowed/],
     ['user', { 'as-uid': '1' }, /as-uid is not allowed/],
     ['user', { 'as-user-extra': {} }, /as-user-extra is not allowed/],
     ['user', { username: 'u', password: 'p' }, /username is not allowed/],
     ['user', { token: 'two words' }, /token is not a bearer token/],
     ['user', { token: undefined }, /has no credentials/],
-    ['user', { 'client-certificate-data': pem }, /go together/],
-    ['user', { 'client-key-data': 'AAAA' }, /client-key-data is not the base64 of a PEM block/],
-    ['cluster', { 'certificate-authority': '/ca' }, /certificate-authority is not allowed: it names a file/],
+    ['user', { 'client-certificate-data': pem }, /must be set together/],
+    ['user', { 'client-key-data': 'AAAA' }, /client-key-data is not a base64-encoded PEM block/],
+    ['cluster', { 'certificate-authority': '/ca' }, /certificate-authority is not allowed: it refers to a file/],
     ['cluster', { 'insecure-skip-tls-verify': true }, /insecure-skip-tls-verify is not allowed/],
     ['cluster', { 'proxy-url': 'http://proxy' }, /cluster "site-b": proxy-url is not allowed/],
-    ['cluster', { surprise: 1 }, /surprise is not allowed; allowed are server/],
+    ['cluster', { surprise: 1 }, /surprise is not allowed; allowed fields are server/],
     ['cluster', { server: 'http://b.example.org' }, /is not https/],
-    ['cluster', { server: 'https://u:p@b.example.org' }, /user name or a password/],
+    ['cluster', { server: 'https://u:p@b.example.org' }, /user name or password/],
     ['cluster', { server: 'nowhere' }, /is not a URL/],
     ['rest', { 'current-context': 'c' }, /has no context "c"/],
     ['rest', { 'current-context': '' }, /has no current-context/],
     ['rest', { users: [] }, /has no user "dr"/],
     ['rest', { clusters: [] }, /has no cluster "site-b"/],
-  ] as const)('is refused with %s %j [S3.54]', (part, fields, message) => {
+  ] as const)('is rejected with %s %j [S3.54]', (part, fields, message) => {
     expect(problem({ [part]: fields })).toMatch(message);
   });
 
-  it('is refused when it is none, without repeating what it holds', () => {
+  it('is rejected if it is not a kubeconfig, without echoing its content', () => {
     const texts = [
       '',
       'hello',

@@ -14,7 +14,9 @@ const expired = new KubeError('too old', { code: 410, reason: 'Expired' });
 
 type Step = Job | KubeError | undefined;
 
-/** An API that gives these answers in turn: outages cannot be had from a real one at a chosen moment. */
+/**
+ * A mock client that returns the given responses in order. A real API server cannot be made to fail at a chosen moment.
+ */
 function api(gets: Step[], watches: (WatchEvent<Job> | KubeError)[][]): { kube: KubeClient; from: string[] } {
   const from: string[] = [];
   const kube = {
@@ -22,7 +24,7 @@ function api(gets: Step[], watches: (WatchEvent<Job> | KubeError)[][]): { kube: 
       const next = gets.shift();
       return next instanceof KubeError ? Promise.reject(next) : Promise.resolve(next);
     },
-    // oxlint-disable-next-line typescript/require-await -- as the client's
+    // oxlint-disable-next-line typescript/require-await -- matches the client's signature
     async *watch(_type: unknown, options: { resourceVersion: string }) {
       from.push(options.resourceVersion);
       for (const event of watches.shift() ?? []) {
@@ -38,7 +40,7 @@ const wait = (kube: KubeClient, signal = AbortSignal.timeout(10_000)): ReturnTyp
   waitForJob(kube, job('1'), signal);
 
 describe('waiting for a Job', () => {
-  it('goes on through a broken watch, an expired version and an API that is away', async () => {
+  it('continues after a broken watch, an expired resourceVersion and an API server outage', async () => {
     const { kube, from } = api(
       [unreachable, job('5'), job('7'), job('9')],
       [[unreachable], [expired], [], [{ type: 'MODIFIED', object: job('10', 'Complete') }]],
@@ -47,12 +49,12 @@ describe('waiting for a Job', () => {
     expect(from).toEqual(['1', '5', '7', '9']);
   });
 
-  it('knows how a Job ended that its TTL has removed', async () => {
+  it('reports the result of a Job that its TTL has deleted', async () => {
     const { kube } = api([], [[{ type: 'DELETED', object: job('2', 'Failed') }]]);
     expect(await wait(kube)).toMatchObject({ kind: 'ended', end: { kind: 'failed' } });
   });
 
-  it('does not take the conditions before the end for the end', async () => {
+  it('does not treat interim conditions as terminal', async () => {
     const { kube } = api(
       [],
       [
@@ -65,12 +67,12 @@ describe('waiting for a Job', () => {
     expect(await wait(kube)).toEqual({ kind: 'gone' });
   });
 
-  it('does not take another Job of the same name for it', async () => {
+  it('ignores another Job with the same name', async () => {
     const { kube } = api([job('5', 'Complete', 'other')], [[]]);
     expect(await wait(kube)).toEqual({ kind: 'gone' });
   });
 
-  it('passes on a right that is missing', async () => {
+  it('propagates a permission error', async () => {
     const { kube } = api([], [[new KubeError('forbidden', { code: 403, reason: 'Forbidden' })]]);
     await expect(wait(kube)).rejects.toMatchObject({ reason: 'Forbidden' });
   });

@@ -26,7 +26,7 @@ interface Seen {
   body: Record<string, unknown>;
 }
 
-/** An HTTP server that answers as it is told. */
+/** Starts an HTTP server that records its requests and returns the given response. */
 async function receive(
   answer: { status?: number; body?: string } = {},
 ): Promise<{ url: string; seen: Seen[] }> {
@@ -107,8 +107,8 @@ function notify(block: NotifyAction, options: Options = {}): Promise<AttemptResu
   return createNotifyHandler(createEgressPolicy(options.egress ?? { allowLoopback: true })).run(attempt);
 }
 
-describe('messages over HTTP', () => {
-  it('Webhook: what runs, where, and the text; headers from Secrets [S3.56]', async () => {
+describe('HTTP notifications', () => {
+  it('Webhook: sends the run details, the text and headers from Secrets [S3.56]', async () => {
     const { url, seen } = await receive();
     const result = await notify(
       {
@@ -140,7 +140,7 @@ describe('messages over HTTP', () => {
     });
   });
 
-  it('CloudEvents: one structured event', async () => {
+  it('CloudEvents: sends one structured event', async () => {
     const { url, seen } = await receive({ status: 202 });
     expect(await notify({ type: 'CloudEvents', url, subject: 'drill' })).toMatchObject({ kind: 'succeeded' });
     expect(seen[0]?.headers['content-type']).toMatch(/^application\/cloudevents\+json/);
@@ -155,7 +155,7 @@ describe('messages over HTTP', () => {
     });
   });
 
-  it('Slack: values cannot mention anybody, and the address is never told', async () => {
+  it('Slack: escapes mentions in values and never reveals the URL', async () => {
     const { url, seen } = await receive({ status: 404, body: 'no_team for T0CANARY/B0CANARY/xyzcanary' });
     const result = await notify(
       {
@@ -175,8 +175,8 @@ describe('messages over HTTP', () => {
     expect(JSON.stringify(result)).not.toContain('xyzcanary');
   });
 
-  it('Lark: signed, and taken only with code 0', async () => {
-    // HMAC-SHA256 of nothing with key "1599360473\ndemo", computed with openssl.
+  it('Lark: signs the message and succeeds only on code 0', async () => {
+    // HMAC-SHA256 of the empty string with key "1599360473\ndemo", computed with openssl.
     expect(signLark('demo', new Date(1_599_360_473_000))).toEqual({
       timestamp: '1599360473',
       sign: 'l1N0gAcBjdwBvGm1xMjOF0XSyaLRpR7tuO5dHfhAYc8=',
@@ -208,7 +208,7 @@ describe('messages over HTTP', () => {
     expect(await notify(block, { params, secrets: secrets(busy.url) })).toMatchObject({ kind: 'retry' });
   });
 
-  it('are retried when the receiver is down, and never leave the egress policy', async () => {
+  it('are retried when the receiver is down, and obey the egress policy', async () => {
     expect(await notify({ type: 'Webhook', url: 'http://127.0.0.1:1/' })).toMatchObject({
       kind: 'retry',
       reason: 'Unreachable',
@@ -219,7 +219,7 @@ describe('messages over HTTP', () => {
     });
   });
 
-  it('go to no URL that carries a password, and never show it [F15]', async () => {
+  it('reject a URL that contains a password, and never reveal the password', async () => {
     const { url, seen } = await receive();
     const host = new URL(url).host;
     const ref = { secretKeyRef: { name: 's', key: 'url' } };
@@ -237,7 +237,7 @@ describe('messages over HTTP', () => {
     expect(seen).toEqual([]);
   });
 
-  it('say which Secret is missing', async () => {
+  it('report which Secret is missing or invalid', async () => {
     expect(
       await notify({ type: 'Slack', urlFrom: { secretKeyRef: { name: 's', key: 'url' } } }),
     ).toMatchObject({
@@ -249,7 +249,7 @@ describe('messages over HTTP', () => {
       await notify({ type: 'Slack', urlFrom: { secretKeyRef: { name: 's', key: 'url' } } }, { secrets }),
     ).toMatchObject({
       reason: 'InvalidURL',
-      message: 'key "url" of Secret plans/s is no URL',
+      message: 'key "url" of Secret plans/s is not a URL',
     });
   });
 });
@@ -260,7 +260,7 @@ interface SmtpServer {
   logins: string[];
 }
 
-/** As much of SMTP as a client needs: greeting, STARTTLS, PLAIN login, one mail. */
+/** Starts a minimal SMTP server: greeting, STARTTLS, PLAIN login and one message. */
 async function smtp(
   options: { tls?: { key: string; cert: string }; refuse?: { command: string; answer: string } } = {},
 ): Promise<SmtpServer> {
@@ -332,11 +332,11 @@ const emailTo = (
 const params = { site: 'b', who: 'boss@example.org' };
 
 describe('e-mail', () => {
-  it('is sent as text, with an id that stays the same for every attempt', async () => {
+  it('is sent as plain text, with the same Message-ID on every attempt', async () => {
     const server = await smtp();
     expect(await notify(emailTo(server.port), { params })).toMatchObject({
       kind: 'succeeded',
-      message: `the e-mail by 127.0.0.1:${server.port} was taken for 2 receivers`,
+      message: `the email via 127.0.0.1:${server.port} was accepted for 2 recipients`,
     });
     await notify(emailTo(server.port), { params });
     const [first = '', second = ''] = server.mails;
@@ -347,7 +347,7 @@ describe('e-mail', () => {
     expect(second).toContain(id);
   });
 
-  it('insists on StartTLS and a trusted certificate, and only then logs in', async () => {
+  it('requires StartTLS and a trusted certificate before logging in', async () => {
     const server = await smtp({ tls: await selfSigned() });
     const secrets = { s: { username: 'dr', password: 'canary-password' } };
     const block = emailTo(server.port, { security: 'StartTLS', credentialsSecretRef: { name: 's' } });
@@ -365,7 +365,7 @@ describe('e-mail', () => {
     expect(plain.logins).toEqual([]);
   });
 
-  it('says so and ends when the port does not speak TLS [F15]', async () => {
+  it('fails permanently when the port does not speak TLS', async () => {
     const plain = await smtp();
     expect(await notify(emailTo(plain.port, { security: 'TLS' }), { params })).toMatchObject({
       kind: 'failed',
@@ -374,7 +374,7 @@ describe('e-mail', () => {
     });
   });
 
-  it('tells a refusal for good from one for now, without the password', async () => {
+  it('distinguishes permanent from temporary rejections, and never reveals the password', async () => {
     const secrets = { s: { username: 'dr', password: 'canary-password' } };
     const login = await smtp({ refuse: { command: 'AUTH', answer: '535 no such canary-password' } });
     const refused = await notify(emailTo(login.port, { credentialsSecretRef: { name: 's' } }), {
@@ -396,7 +396,7 @@ describe('e-mail', () => {
     expect(await notify(emailTo(1), { params })).toMatchObject({ kind: 'retry', reason: 'Unreachable' });
   });
 
-  it('obeys the egress policy, takes no line ends into addresses, and stops with the attempt', async () => {
+  it('obeys the egress policy, rejects line breaks in addresses, and stops when the attempt is aborted', async () => {
     expect(await notify(emailTo(25), { params, egress: {} })).toMatchObject({ reason: 'EgressRefused' });
     const sly = { site: 'b', who: 'a@b.c\r\nBcc: all@example.org' };
     expect(await notify(emailTo(25), { params: sly })).toMatchObject({ reason: 'InvalidAddress' });

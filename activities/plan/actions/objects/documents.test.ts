@@ -31,7 +31,7 @@ describe('readManifest', () => {
     ['apiVersion: v1\nkind: ConfigMap\nmetadata: {generateName: x-}', 'generateName is not enough'],
     ['- 1', 'not an object'],
     ['apiVersion: v1\nkind: ConfigMap\nmetadata: {name: 5}', 'metadata.name'],
-  ])('refuses %j', (manifest, message) => {
+  ])('rejects %j', (manifest, message) => {
     const result = readManifest(manifest, scope);
     expect(result).toMatchObject({ ok: false, reason: 'InvalidManifest' });
     expect(result.ok ? '' : result.message).toContain(message);
@@ -39,7 +39,7 @@ describe('readManifest', () => {
 });
 
 describe('marks', () => {
-  it('are recognised in any round of the same action only, and come off again', () => {
+  it('are recognized in any round of the same action only, and can be removed', () => {
     const plain = configMap({}, { labels: { a: '1' } });
     const marked = withMarks(plain, marker(0) as never);
     expect(isMarkedBy(marked, marker(3).key)).toBe(true);
@@ -57,7 +57,7 @@ describe('planObjectRestore', () => {
     object,
     intent,
   });
-  it('takes the marks off with the values, on exactly the state that was read', () => {
+  it('removes the marks along with the values, conditional on the resourceVersion that was read', () => {
     const before = configMap({ data: { a: '1' } }, { uid: 'u', resourceVersion: '1' });
     const written = configMap({ data: { a: '2' } });
     const now = withMarks({ ...before, data: { a: '2' } }, marker(0) as never);
@@ -94,7 +94,7 @@ describe('planObjectRestore', () => {
 });
 
 describe('bodies that the server must accept', () => {
-  it('keeps what is assigned once on a PUT', () => {
+  it('keeps immutable server-assigned fields on a PUT', () => {
     const current = {
       apiVersion: 'v1',
       kind: 'Service',
@@ -108,7 +108,7 @@ describe('bodies that the server must accept', () => {
       spec: { clusterIP: '10.0.0.1', ports: [] },
     });
   });
-  it('drops what a Job got from its controller', () => {
+  it('drops the fields that the controller added to a Job', () => {
     const job = {
       apiVersion: 'batch/v1',
       kind: 'Job',
@@ -129,7 +129,7 @@ describe('bodies that the server must accept', () => {
       spec: { template: { metadata: { labels: { app: 'x' } }, spec: {} } },
     });
   });
-  it('reads the fields of our own apply, lists as one', () => {
+  it('reads the fields that our field manager applied, treating lists as atomic', () => {
     const fieldsV1 = {
       'f:spec': { 'f:replicas': {}, 'f:containers': { 'k:{"name":"a"}': { 'f:image': {} } } },
     };

@@ -20,7 +20,7 @@ const object = (spec: object, owned: object | undefined): KubeObject => ({
   spec,
 });
 
-it('[F5] names what an apply took away, and what came in its place', () => {
+it('lists the fields that an apply removed, with their new values', () => {
   const before = object(
     { replicas: 0, containers: [{ name: 'web', env: [{ name: 'A' }], image: 'x' }], keys: ['x', 'y'] },
     {
@@ -47,13 +47,13 @@ it('[F5] names what an apply took away, and what came in its place', () => {
   expect(describeTaken(taken)).toContain('spec.replicas (now 1)');
 });
 
-it('[F5] does not name what somebody else owns too, which stays', () => {
+it('omits a field that remains because another manager also owns it', () => {
   const before = object({ replicas: 3 }, { 'f:spec': { 'f:replicas': {} } });
   expect(takenAway(before, object({ replicas: 3 }, undefined), OWN)).toEqual([]);
   expect(takenAway(undefined, before, OWN)).toEqual([]);
   expect(takenAway(before, object({}, undefined), 'drover')).toEqual([]);
 });
 
-it('shows no texts, which may be secret', () => {
+it('omits string values, which may be secret', () => {
   expect(describeTaken([{ path: 'data.password', now: 'hunter2' }])).toBe('data.password');
 });

@@ -27,7 +27,7 @@ function restored(states: {
 }
 
 describe('planRestore', () => {
-  it('gives back exactly the prior object when nobody else wrote', () => {
+  it('restores exactly the prior object if no other client changed it', () => {
     fc.assert(
       fc.property(object, object, (prior, after) => {
         expect(restored({ prior, after, current: after })).toEqual(prior);
@@ -35,7 +35,7 @@ describe('planRestore', () => {
     );
   });
 
-  it('has nothing to do on the prior object', () => {
+  it('does nothing if the object is already in its prior state', () => {
     fc.assert(
       fc.property(object, object, (prior, after) => {
         expect(planRestore({ prior, after, current: prior })).toEqual({ kind: 'nothing' });
@@ -43,7 +43,7 @@ describe('planRestore', () => {
     );
   });
 
-  it('has nothing to do a second time', () => {
+  it('is idempotent', () => {
     fc.assert(
       fc.property(object, object, object, (prior, after, current) => {
         const plan = planRestore({ prior, after, current });
@@ -54,7 +54,7 @@ describe('planRestore', () => {
     );
   });
 
-  it('keeps what others added', () => {
+  it('keeps fields that other clients added', () => {
     fc.assert(
       fc.property(object, object, value, (prior, after, foreign) => {
         const result = restored({ prior, after, current: { ...after, foreign } });
@@ -77,7 +77,7 @@ describe('planRestore', () => {
     );
   });
 
-  it('names field, expected and found when somebody else changed a field since [S3.16]', () => {
+  it('reports the field and its expected and actual values if another client has changed it [S3.16]', () => {
     const plan = planRestore({
       prior: { spec: { replicas: 1, paused: true } },
       after: { spec: { replicas: 3 } },
@@ -94,7 +94,7 @@ describe('planRestore', () => {
     expect(plan.kind).toBe('conflict');
   });
 
-  it('removes a map that the action brought in, not only its keys', () => {
+  it('removes a map that the action added, not only its keys', () => {
     expect(
       restored({ prior: {}, after: { selector: { a: '1' } }, current: { selector: { a: '1' } } }),
     ).toEqual({});
@@ -103,7 +103,7 @@ describe('planRestore', () => {
     ).toEqual({ m: { theirs: '2' } });
   });
 
-  it('leaves alone what changed outside the fields that the action wrote', () => {
+  it('ignores changes outside the fields that the action wrote', () => {
     const states = {
       prior: { spec: { replicas: 1, image: 'a' } },
       after: { spec: { replicas: 3, image: 'b' } },
