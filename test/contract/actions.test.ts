@@ -1,4 +1,4 @@
-/** Attempts, timeouts and requests of real actions in real runs (docs/dev/contracts/plans.md#3-actions). */
+/** Attempts, timeouts and HTTP requests of real actions in real runs (docs/dev/contracts/plans.md#3-actions). */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** A row: how the action is written, how it has to end, and how many requests it takes. */
+/** A test case: the action, its expected status, and the expected number of requests and idempotency keys. */
 interface Row {
   name: string;
   action: Omit<Action, 'name'>;
@@ -41,7 +41,7 @@ const get = (path: string, more: Partial<Action['http'] & object> = {}): Omit<Ac
 });
 const answer = (status: number, more?: Partial<Action['http'] & object>) =>
   get(`status-${status}${more === undefined ? '' : '-codes'}?status=${status}`, more);
-/** Redirects of so many steps. */
+/** Returns a URL that redirects `steps` times. */
 const chain = (steps: number): string =>
   steps === 0
     ? `${recorder.url}/chain-end`
@@ -63,7 +63,7 @@ const job = (annotations: Record<string, string>, spec: object = {}): Omit<Actio
   },
 });
 
-/** Runs all rows at once, as independent actions of one workflow that goes on after failures. */
+/** Runs all cases concurrently, as independent actions of one workflow with failurePolicy Continue. */
 async function runAll(plan: string, rows: readonly Row[]): Promise<DRPlanExecution> {
   const actions = rows.map((row): Action => ({ name: row.name, ...row.action }));
   const first = { name: 'first', type: 'HTTP', http: { url: `${recorder.url}/first` } };
@@ -87,7 +87,7 @@ function expectRows(ended: DRPlanExecution, rows: readonly Row[]): void {
 }
 
 describe('requests', () => {
-  it('succeed, are retried or fail by their answer, and keep it [S1.6] [S3.2] [S3.3] [S3.6] [S3.19] [S3.20]', async () => {
+  it('succeed, are retried or fail depending on the response, which is recorded [S1.6] [S3.2] [S3.3] [S3.6] [S3.19] [S3.20]', async () => {
     const succeeded = { phase: 'Succeeded' };
     const failed = { phase: 'Failed', reason: 'HTTPStatus' };
     const rows: Row[] = [
@@ -109,14 +109,14 @@ describe('requests', () => {
         name: 'only-these-codes',
         action: answer(200, { successCodes: [202] }),
         status: failed,
-        message: /answered 200/,
+        message: /returned 200/,
         requests: 1,
       },
       ...[400, 401, 403, 404, 409, 422].map((code) => ({
         name: `final-${code}`,
         action: answer(code),
         status: { ...failed, effect: 'None' as const },
-        message: new RegExp(`answered ${code} \\("ok"\\)`),
+        message: new RegExp(`returned ${code} \\("ok"\\)`),
         requests: 1,
       })),
       ...[408, 425, 429, 500, 503].map((code) => ({
@@ -125,7 +125,7 @@ describe('requests', () => {
         status: { ...failed, retryCount: 1, outputs: { httpResponse: { statusCode: code, body: 'ok' } } },
         message: /2 attempts/,
         requests: 2,
-        // Each definite failure is followed by an effect of its own.
+        // After a definite failure, the retry uses a new idempotency key.
         keys: 2,
       })),
       ...[502, 504].map((code) => ({
@@ -202,7 +202,7 @@ describe('requests', () => {
           totalTimeout: '5s',
         },
         status: { phase: 'Failed', reason: 'TotalTimeout' },
-        message: /totalTimeout 5s is used up.*503/,
+        message: /totalTimeout 5s expired.*503/,
       },
       {
         name: 'nobody-there',
@@ -223,7 +223,7 @@ describe('requests', () => {
 });
 
 describe('timeouts', () => {
-  it('bound one attempt of every type, and the outputs so far survive [S3.1] [S3.26]', async () => {
+  it('limit a single attempt of every action type and preserve its outputs [S3.1] [S3.26]', async () => {
     await stack.create({
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -236,7 +236,7 @@ describe('timeouts', () => {
         name: 'http',
         action: { ...get('slow?delay=20000'), ...short },
         status: { ...timedOut, effect: 'Unknown' },
-        message: /2s|has not answered/,
+        message: /2s|has not responded/,
         requests: 1,
       },
       {
@@ -244,7 +244,7 @@ describe('timeouts', () => {
         action: { ...get('slow-twice?delay=20000'), ...short, retryPolicy: TWICE },
         status: { ...timedOut, retryCount: 1 },
         requests: 2,
-        // It may have had its effect: the same effect is asked for again.
+        // The first request may have taken effect, so the retry uses the same idempotency key.
         keys: 1,
       },
       {
@@ -281,7 +281,7 @@ describe('timeouts', () => {
     for (const [index, row] of rows.entries()) {
       const { startTime = '', completionTime = '' } = actionAt(ended, 0, 0, index + 1) ?? {};
       const took = Date.parse(completionTime) - Date.parse(startTime);
-      // A wait for finalizers ends a little early, so that it can say what it waited for.
+      // A wait for finalizers ends slightly early so that it can report which finalizers remain.
       expect(took, row.name).toBeGreaterThan(row.name === 'delete' ? 500 : 1500);
       expect(took, row.name).toBeLessThan(18_000);
     }
@@ -298,7 +298,7 @@ describe('timeouts', () => {
 });
 
 describe('Jobs', () => {
-  it('end as the Job ends, and say what its pod said [S3.28]', async () => {
+  it('end with the result of the Job and report its pod\'s termination message [S3.28]', async () => {
     const rows: Row[] = [
       { name: 'good', action: job({}), status: { phase: 'Succeeded' } },
       {
@@ -318,7 +318,7 @@ describe('Jobs', () => {
 });
 
 describe('a secret in a header', () => {
-  it('is in no status, event, history, log or object that is kept [S3.20] [S3.24] [S6.14]', async () => {
+  it('does not appear in any status, Event, history, log or stored object [S3.20] [S3.24] [S6.14]', async () => {
     const secret = 'S3cret-Value-0987';
     await stack.create({
       apiVersion: 'v1',
@@ -329,7 +329,7 @@ describe('a secret in a header', () => {
     const headersFrom = [
       { name: 'Authorization', prefix: 'Bearer ', secretKeyRef: { name: 'token', key: 'token' } },
     ];
-    // The server says it back, in a good answer and in a bad one.
+    // The server echoes the header in both a successful and a failed response.
     const echo = (path: string, status: number) => ({
       name: path,
       type: 'HTTP' as const,
@@ -339,7 +339,7 @@ describe('a secret in a header', () => {
     const execution = await stack.ended(await stack.execute('secret'));
     expect(recorder.of('/echo-good')[0]?.headers.authorization).toBe(`Bearer ${secret}`);
     expect(actionAt(execution, 0, 0, 0)?.outputs?.httpResponse?.body).toMatch(/^authorization: /);
-    expect(actionAt(execution, 0, 0, 1)?.message).toMatch(/answered 400/);
+    expect(actionAt(execution, 0, 0, 1)?.message).toMatch(/returned 400/);
 
     const { items: events } = await stack.kube.list(
       { apiVersion: 'events.k8s.io/v1', kind: 'Event' },

@@ -1,7 +1,6 @@
-/** Histories of Temporal as text, with all payloads decoded. */
 import type { Client } from '@temporalio/client';
 
-/** Everything that the histories of a workflow and of its stages hold, payloads as the text they carry. */
+/** Returns the histories of a run's workflow and its stages as text, with all payloads decoded. */
 export async function historyText(temporal: Client, workflowId: string): Promise<string> {
   const texts: string[] = [];
   for (let stage = -1; ; stage += 1) {
@@ -16,7 +15,7 @@ export async function historyText(temporal: Client, workflowId: string): Promise
   }
 }
 
-/** JSON of events holds the data of payloads in base64. */
+/** Decodes payload data, which is base64 in the JSON form of events. */
 const decoded = (json: string): string =>
   json.replaceAll(/"data":"([A-Za-z0-9+/=]*)"/g, (_, data: string) =>
     Buffer.from(data, 'base64').toString('utf8'),

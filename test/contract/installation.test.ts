@@ -1,4 +1,4 @@
-/** What kubectl, Prometheus and Temporal show, and what happens without a worker (S1.7, S1.10, S5.54, S5.50, S6.4). */
+/** Tests kubectl output, metrics, search attributes and worker outages (S1.7, S1.10, S5.54, S5.50, S6.4). */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { Connection } from '@temporalio/client';
@@ -40,12 +40,12 @@ const kubectl = async (...args: string[]): Promise<string> => {
 };
 const workerPid = async (): Promise<number> => {
   const pid = (await readEndpoints(dataPaths(servers.dataDir).endpoints))?.pids.worker;
-  if (pid === null || pid === undefined) throw new Error('no worker runs');
+  if (pid === null || pid === undefined) throw new Error('no worker is running');
   return pid;
 };
 
 describe('kubectl', () => {
-  it('installs the definitions with a plain apply, and shows and explains the kinds [S1.1] [S1.7]', async () => {
+  it('installs the CRDs with a plain apply, and lists and explains the resources [S1.1] [S1.7]', async () => {
     expect(await kubectl('apply', '-f', 'deploy/crds')).toMatch(
       /(drplans\S* (configured|unchanged|created)[\s\S]*)/,
     );
@@ -69,10 +69,10 @@ describe('kubectl', () => {
         'drworkflow.dr.bkbcs.tencent.com/shown',
       ].sort(),
     );
-    expect(explained.replaceAll(/\s+/g, ' ')).toContain('let running workflows finish');
+    expect(explained.replaceAll(/\s+/g, ' ')).toContain('let running ones finish');
   });
 
-  it('waits for Finished on failure too [S1.10]', async () => {
+  it('can wait for the Finished condition of a failed execution [S1.10]', async () => {
     await stack.simplePlan('bad', [http('a', `${recorder.url}/bad?status=400`)]);
     const execution = await stack.execute('bad');
     const name = `drpx/${execution.metadata.name}`;
@@ -83,7 +83,7 @@ describe('kubectl', () => {
 });
 
 describe('metrics', () => {
-  it('of bridge and worker can be read [S5.54]', async () => {
+  it('are served by the bridge and the worker [S5.54]', async () => {
     const { metrics } = servers.endpoints;
     const [bridge, worker] = await Promise.all(
       [metrics.bridge, metrics.worker].map(async (url) => (await fetch(url ?? '')).text()),
@@ -95,7 +95,7 @@ describe('metrics', () => {
 });
 
 describe('search attributes', () => {
-  it('that cannot be registered are gone without [S6.4]', async () => {
+  it('are omitted if they cannot be registered [S6.4]', async () => {
     const connection = await Connection.connect({ address: servers.temporal });
     const namespace = unique('full');
     await connection.workflowService.registerNamespace({
@@ -103,7 +103,7 @@ describe('search attributes', () => {
       workflowExecutionRetentionPeriod: { seconds: 86_400 as never },
     });
     const KEYWORD = 2;
-    // The server has room for so many of a type, and others have taken it.
+    // The server limits the number of attributes per type, so these use up all Keyword slots.
     const others = Object.fromEntries(Array.from({ length: 10 }, (_, n) => [`Other${n}`, KEYWORD]));
     await poll(
       () =>
@@ -129,7 +129,7 @@ describe('search attributes', () => {
     } finally {
       process.env = before;
     }
-    expect(lines.join('')).toMatch(/could not register search attributes: runs go without them/);
+    expect(lines.join('')).toMatch(/could not register search attributes, so runs start without them/);
   });
 });
 
@@ -137,7 +137,7 @@ describe('a worker', () => {
   afterEach(mend);
 
   it(
-    'that stands still is taken for lost, and nothing has its effect twice [S3.4] [S3.10]',
+    'is considered lost when it stalls, and no action takes effect twice [S3.4] [S3.10]',
     { tags: ['nightly'] },
     async () => {
       await stack.simplePlan('frozen', [
@@ -153,7 +153,7 @@ describe('a worker', () => {
       const stage = stack.temporal.workflow.getHandle(`${status?.temporal?.workflowId}/s0`);
       const pid = await workerPid();
       process.kill(pid, 'SIGSTOP');
-      // Until the server has missed its heartbeat, and has the next attempt ready.
+      // Wait until the heartbeat times out and the server schedules the next attempt.
       await poll(
         async () => (await stage.describe()).raw.pendingActivities?.[0]?.attempt ?? 0,
         (attempt) => attempt > 1,
@@ -168,8 +168,8 @@ describe('a worker', () => {
     },
   );
 
-  it('that is not there is missed, and the run goes on when it is back [F0] [S5.50]', async () => {
-    // One that says so after three seconds, and not after thirty.
+  it('is reported as missing while it is down, and the run resumes when it returns [S5.50]', async () => {
+    // This bridge replica reports NoWorker after 3 seconds instead of 30.
     const replica = await startReplica({ flags: ['--task-wait=3s'] });
     await stack.simplePlan('alone', [http('a', `${recorder.url}/alone`)]);
     process.kill(await workerPid(), 'SIGKILL');
@@ -182,7 +182,7 @@ describe('a worker', () => {
     }
     expect(condition(missed, 'Progressing')).toMatchObject({
       status: 'False',
-      message: expect.stringMatching(/no worker has taken a task/),
+      message: expect.stringMatching(/no worker has picked up a task/),
     });
     expect(missed.status?.phase).toBe('Running');
     await heal();

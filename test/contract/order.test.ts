@@ -1,4 +1,7 @@
-/** Order and failure on the real servers: who runs, who is skipped and why (docs/dev/contracts/plans.md#4-order-and-failure). */
+/**
+ * Ordering and failure handling on real servers: what runs, what is skipped and why
+ * (docs/dev/contracts/plans.md#4-order-and-failure).
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Action, DRPlanExecution, DRPlanSpec, DRWorkflowSpec, Stage } from '../../api/plan/types.js';
 import { startRecorder } from '../support/recorder.js';
@@ -22,7 +25,7 @@ const call = (plan: string, name: string, more: Partial<Action> & { query?: stri
   const { query = '', ...rest } = more;
   return http(name, `${recorder.url}/${plan}/${name}${query}`, rest);
 };
-/** A plan of the stages, each with its workflows, run to its end. */
+/** Creates a plan with the given stages and their workflows, and runs it to completion. */
 async function run(
   plan: string,
   stages: (Omit<Stage, 'workflows'> & { workflows: (Partial<DRWorkflowSpec> & { actions: Action[] })[] })[],
@@ -69,7 +72,7 @@ const MATRIX: Row[] = (['FailFast', 'Continue'] as const).flatMap((workflow) =>
   ),
 );
 
-/** What the semantics say of a stage whose first workflow fails, beside a slow one, and of what comes after it. */
+/** The specified phases for a stage with one failing and one slow workflow, and for the stages after it. */
 function expected({ workflow, stage, plan, parallel }: Row): string[] {
   const policy = stage ?? plan;
   const after = workflow === 'Continue' ? 'after=Succeeded' : 'after=Skipped/FailFast';
@@ -93,14 +96,14 @@ function expected({ workflow, stage, plan, parallel }: Row): string[] {
 }
 
 describe('failure policies', () => {
-  it('of workflow, stage and plan, in order and in parallel: the whole matrix [S4.8] [S4.9] [S5.22]', async () => {
+  it('apply in every combination of workflow, stage and plan policy, sequential and parallel [S4.8] [S4.9] [S5.22]', async () => {
     const waiting = [...MATRIX.entries()];
     const seen = new Map<number, DRPlanExecution>();
     const worker = async (): Promise<void> => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
         const [n, row] = next;
         const plan = `matrix-${n}`;
-        // What is cut short may not end by itself before, on a busy machine either.
+        // An action that should be interrupted must not finish first, even on a busy machine.
         const delay = (row.stage ?? row.plan) === 'FailFast' ? 30_000 : 1500;
         const single = (name: string) => [{ actions: [call(plan, name)] }];
         seen.set(
@@ -134,7 +137,7 @@ describe('failure policies', () => {
       const execution = seen.get(n);
       expect({ ...row, phases: execution && phases(execution) }).toEqual({ ...row, phases: expected(row) });
       expect(execution?.status).toMatchObject({ phase: 'Failed', reason: 'StageFailed' });
-      // What is said to have run has run, and nothing else.
+      // Exactly the actions that are reported as having run sent a request.
       const ran = expected(row)
         .join()
         .match(/\w+(?=\/?\w*=(Succeeded|Failed))/g);
@@ -150,7 +153,7 @@ describe('failure policies', () => {
     }
   });
 
-  it('let a failure spread along dependencies of actions, past what is independent [S4.10]', async () => {
+  it('skip the transitive dependents of a failed action and still run independent actions [S4.10]', async () => {
     const plan = 'spread';
     const ended = await run(plan, [
       {
@@ -193,7 +196,7 @@ describe('failure policies', () => {
 });
 
 describe('conditions', () => {
-  it('that are false satisfy who depends on the skipped, for stages and actions alike [S4.7] [S4.10]', async () => {
+  it('that are false do not block the dependents of the skipped stage or action [S4.7] [S4.10]', async () => {
     const plan = 'meant';
     const ended = await run(plan, [
       { name: 'last', dependsOn: ['skipped'], workflows: [{ actions: [call(plan, 'last')] }] },
@@ -219,7 +222,7 @@ describe('conditions', () => {
     expect(came(plan)).toEqual(['last', 'then']);
   });
 
-  it('that skip everything on purpose make a success, and a run that did nothing else a failure [S4.11]', async () => {
+  it('that skip every action let the run succeed, while a run whose only action failed fails [S4.11]', async () => {
     const none = await run('none', [
       { name: 's', workflows: [{ actions: [call('none', 'a', { when: 'false' })] }] },
     ]);
@@ -243,7 +246,7 @@ describe('conditions', () => {
 });
 
 describe('order', () => {
-  it('of stages is that of the list without dependsOn, whatever maxConcurrentStages says [S4.1]', async () => {
+  it('runs stages in list order without dependsOn, regardless of maxConcurrentStages [S4.1]', async () => {
     const plan = 'list';
     const stage = (name: string) => ({
       name,
@@ -258,7 +261,7 @@ describe('order', () => {
     [undefined, ['left', 'right', 'other', 'join'], [0, 0, 0, 0]],
     [2, ['left', 'right', 'other', 'join'], [0, 1, 1, 0]],
   ] as const)(
-    'of stages is a graph with dependsOn, forward too, up to maxConcurrentStages %s at once [S4.2]',
+    'runs stages as a graph with dependsOn, including forward references, with maxConcurrentStages %s [S4.2]',
     async (limit, order, together) => {
       const plan = `graph-${limit ?? 'one'}`;
       const stage = (name: string, ...dependsOn: string[]) => ({
@@ -277,7 +280,7 @@ describe('order', () => {
     },
   );
 
-  it('of workflows is all at once with parallel, up to maxConcurrency, else one by one [S4.5]', async () => {
+  it('runs workflows concurrently up to maxConcurrency in a parallel stage, and otherwise one at a time [S4.5]', async () => {
     const stage = (plan: string) => ({
       name: 's',
       workflows: ['a', 'b', 'c'].map((name) => ({
@@ -296,7 +299,7 @@ describe('order', () => {
     expect(beside('wf-two')).toEqual([0, 1, 1]);
   });
 
-  it('of actions is that of the list, or a graph with any dependsOn [S4.6]', async () => {
+  it('runs actions in list order, or as a graph if any has dependsOn [S4.6]', async () => {
     const action = (plan: string, name: string, dependsOn?: string[]) =>
       call(plan, name, { query: '?delay=600', ...(dependsOn && { dependsOn }) });
     await Promise.all([
@@ -325,7 +328,7 @@ describe('order', () => {
   });
 });
 
-describe('many plans at once', () => {
+describe('concurrent plans', () => {
   it('do not wait for each other [S5.17]', async () => {
     const names = Array.from({ length: 20 }, (_, n) => `many-${n}`);
     const executions = await Promise.all(

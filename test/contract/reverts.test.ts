@@ -1,4 +1,4 @@
-/** Reverts on the real servers: what is undone, in which order, and what is left (docs/dev/contracts/plans.md#revert). */
+/** Reverts on real servers: what is undone, in which order, and what remains (docs/dev/contracts/plans.md#revert). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
@@ -56,7 +56,7 @@ const reverted = async (execution: DRPlanExecution, spec = {}): Promise<DRPlanEx
 };
 
 describe('a revert', () => {
-  it('undoes by rollbacks of any type and by inverses, the last first, and lists what it cannot undo [S5.46] [S5.47] [S5.49]', async () => {
+  it('runs rollbacks of any type and automatic inverses in reverse order, and lists what it cannot undo [S5.46] [S5.47] [S5.49]', async () => {
     await make('mixed-old', { a: '1', keep: 'x' });
     const gone = await make('mixed-gone', { b: '1' });
     await stack.workflow('mixed-1', {
@@ -103,14 +103,14 @@ describe('a revert', () => {
     expect(await dataOf('mixed-old')).toEqual({ a: '1', keep: 'x' });
     expect(await dataOf('mixed-gone')).toEqual({ b: '1' });
     expect((await stack.kube.get<ConfigMap>(key('mixed-gone')))?.metadata.uid).not.toBe(gone.metadata.uid);
-    // Its own rollback is what undoes it, and nothing else.
+    // An explicit rollback replaces the automatic inverse.
     expect(await dataOf('mixed-kept')).toEqual({ c: '1' });
     expect(await dataOf('mixed-made-by-undo')).toEqual({ code: '200' });
     const [first, second] = revert.status?.stageStatuses ?? [];
     expect(Date.parse(second?.completionTime ?? '')).toBeLessThanOrEqual(Date.parse(first?.startTime ?? ''));
   });
 
-  it('stops at the first undo that fails, and the next one goes on there [S5.48]', async () => {
+  it('stops at the first failed undo, and the next revert resumes there [S5.48]', async () => {
     await stack.simplePlan('stops', [
       http('a', `${recorder.url}/stops/do`, { rollback: undoneBy('stops/undo-a') }),
       http('b', `${recorder.url}/stops/do`, {
@@ -137,7 +137,7 @@ describe('a revert', () => {
     expect((await stack.getPlan('stops')).status?.phase).toBe('Ready');
   });
 
-  it('undoes what may have happened, leaves out what did not, and takes a Canceled run for a Cancelled one [S1.3] [S5.45] [S5.46]', async () => {
+  it('undoes only actions that may have taken effect, and accepts the phase spelled Canceled [S1.3] [S5.45] [S5.46]', async () => {
     await stack.simplePlan(
       'maybe',
       [
@@ -176,7 +176,7 @@ describe('a revert', () => {
     expect(undos('maybe')).toEqual(['/maybe/undo-slow', '/maybe/undo-unclear', '/maybe/undo-done']);
   });
 
-  it('needs no history: the run may be gone from Temporal [S5.18]', async () => {
+  it('works after the run\'s history is deleted from Temporal [S5.18]', async () => {
     await make('kept-old', { a: '1' });
     await stack.simplePlan('kept', [
       write('apply', 'Apply', 'kept-old', { a: '2' }),
@@ -217,7 +217,7 @@ describe('a revert', () => {
     expect(undos('kept')).toEqual(['/kept/undo-ok']);
   });
 
-  it('of an older run waits for the newer one, and needs force [S5.45]', async () => {
+  it('of an older run requires force while a newer run has not been reverted [S5.45]', async () => {
     await stack.simplePlan('older', [
       http('a', `${recorder.url}/older/do`, { rollback: undoneBy('older/undo') }),
     ]);
@@ -229,7 +229,7 @@ describe('a revert', () => {
     expect((await reverted(second)).status?.phase).toBe('Succeeded');
   });
 
-  it('does not undo over what another plan has written since [S3.16] [S4.14]', async () => {
+  it('does not overwrite a later change by another plan [S3.16] [S4.14]', async () => {
     await make('contested', { site: 'home' });
     for (const site of ['one', 'two']) {
       await stack.simplePlan(`site-${site}`, [write('apply', 'Apply', 'contested', { site })]);
@@ -249,7 +249,7 @@ describe('a revert', () => {
 });
 
 describe('a rollback inside a failed run', () => {
-  it('goes on when a cancel comes, and stops when it is forced [S5.33]', async () => {
+  it('continues after a cancel and stops after a forced cancel [S5.33]', async () => {
     const slow = (plan: string, name: string): Partial<Action> => ({
       rollback: {
         type: 'HTTP',
@@ -286,7 +286,7 @@ describe('a rollback inside a failed run', () => {
   });
 });
 
-describe('an action whose object is refused', () => {
+describe('an action whose object is rejected at admission', () => {
   const policy = 'drover-test-denies';
   afterAll(async () => {
     for (const kind of [
@@ -300,7 +300,7 @@ describe('an action whose object is refused', () => {
     }
   });
 
-  it('by a policy fails at once and says what the policy said; by a webhook that is away it is tried again [S3.6]', async () => {
+  it('fails immediately with a policy\'s message, but is retried if a webhook is unavailable [S3.6]', async () => {
     const name = `${policy}-${stack.namespace}`;
     const selector = { matchLabels: { 'kubernetes.io/metadata.name': stack.namespace } };
     const rule = {
@@ -362,7 +362,7 @@ describe('an action whose object is refused', () => {
           },
           (error: unknown) => error instanceof KubeError,
         );
-    // The API server takes a moment to learn both.
+    // The API server takes a moment to load the policy and the webhook.
     for (const [kind, of] of [
       ['ConfigMap', 'denied'],
       ['Service', 'away'],

@@ -1,4 +1,4 @@
-/** The life of executions and what it leaves on their plan (docs/dev/contracts/plans.md#5-executions). */
+/** The lifecycle of executions and its effect on their plan (docs/dev/contracts/plans.md#5-executions). */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -39,7 +39,7 @@ const again = (value: number) => ({
   params: [{ name: 'status', value }],
 });
 
-/** A schema, as far as it names fields. */
+/** The parts of an OpenAPI schema that declare fields. */
 interface Schema {
   properties?: Record<string, Schema>;
   items?: Schema;
@@ -49,7 +49,7 @@ const fieldsOf = ({ properties = {}, items }: Schema): string[] => [
   ...(items === undefined ? [] : fieldsOf(items)),
 ];
 
-/** All changes of a kind in the namespace, until stopped. */
+/** Records every change to objects of a kind in the namespace until stopped. */
 function watch<T extends { metadata: { resourceVersion?: string } }>(kind: 'DRPlan' | 'DRPlanExecution') {
   const stop = new AbortController();
   const seen: T[] = [];
@@ -81,7 +81,7 @@ const version = (object: { metadata: { resourceVersion?: string } } | undefined)
   Number(object?.metadata.resourceVersion);
 
 describe('an execution', () => {
-  it('cannot change what its plan fixes: other fields are not kept, and a strict client is refused [SEC4]', async () => {
+  it('cannot override its plan\'s fields: they are pruned, or rejected under strict validation [SEC4]', async () => {
     await stack.simplePlan('fixed', [http('a', `${recorder.url}/fixed`)]);
     const fields = {
       serviceAccountName: 'admin',
@@ -108,7 +108,7 @@ describe('an execution', () => {
     }
   });
 
-  it('keeps no field but its own, whatever plans, workflows and actions have [SEC4]', async () => {
+  it('prunes every field that belongs only to plans, workflows or actions [SEC4]', async () => {
     const own = ['planRef', 'operationType', 'revertExecutionRef', 'params', 'mode', 'runMode'];
     own.push('rerun', 'force', 'startDeadlineSeconds', 'ttlSecondsAfterFinished', 'requestedAt');
     const definition = async (kind: string) => {
@@ -118,7 +118,7 @@ describe('an execution', () => {
     };
     const executions = await definition('drplanexecutions');
     expect(Object.keys(executions.properties ?? {}).sort()).toEqual([...own].sort());
-    // A parameter may have any value, and nothing else may.
+    // Only parameter values may contain arbitrary fields.
     const { params: _, ...others } = executions.properties ?? {};
     expect(JSON.stringify(others)).not.toContain('preserve-unknown-fields');
 
@@ -143,7 +143,7 @@ describe('an execution', () => {
     }
   });
 
-  it('is marked, then takes its plan, then starts; and the plan is free before it has ended [S1.3] [S1.16] [S5.1] [S5.2] [S5.21]', async () => {
+  it('gets its finalizer, locks its plan, starts, and unlocks the plan before it reaches a terminal phase [S1.3] [S1.16] [S5.1] [S5.2] [S5.21]', async () => {
     await stack.simplePlan('sequence', [http('a', `${recorder.url}/sequence`)]);
     const executions = watch<DRPlanExecution>('DRPlanExecution');
     const plans = watch<DRPlan>('DRPlan');
@@ -177,14 +177,14 @@ describe('an execution', () => {
       phase: 'Running',
     });
     await expectWhole(stack, ended);
-    // `Validating` belongs to an old drawing, and `Canceled` to another release.
+    // No other phase may appear, including the legacy phases `Validating` and `Canceled`.
     const phases = new Set(executions.seen.map((seen) => seen.status?.phase ?? ''));
     expect([...phases].filter((phase) => !['', 'Pending', 'Running', 'Succeeded'].includes(phase))).toEqual(
       [],
     );
   });
 
-  it('carries a parameter of a megabyte to its action, and its history does not carry it [S6.11] [S6.14]', async () => {
+  it('passes a 1 MB parameter to its action without storing it in the history [S6.11] [S6.14]', async () => {
     const value = 'v'.repeat(1_000_000);
     await stack.simplePlan(
       'megabyte',
@@ -206,7 +206,7 @@ describe('an execution', () => {
     expect(JSON.stringify(ended.status).length).toBeLessThan(20_000);
   });
 
-  it('of more than 8 MiB is not started, and says what to do [S5.20]', { tags: ['nightly'] }, async () => {
+  it('does not start if it exceeds 8 MiB, and reports how to fix that [S5.20]', { tags: ['nightly'] }, async () => {
     const body = 'b'.repeat(1_000_000);
     const names = Array.from({ length: 9 }, (_, n) => `huge-${n}`);
     await Promise.all(
@@ -229,7 +229,7 @@ describe('an execution', () => {
     await Promise.all(names.map((name) => unreviewed.kube.delete(key('DRWorkflow', name, unreviewed))));
   });
 
-  it('is told in Events, whatever becomes of it [S5.22] [S5.28]', async () => {
+  it('emits Events for every outcome [S5.22] [S5.28]', async () => {
     await stack.simplePlan(
       'told',
       [
@@ -285,7 +285,7 @@ describe('an execution', () => {
     for (const one of [failed, await stack.get(cancelled), half, undone]) await expectWhole(stack, one);
   });
 
-  it('of the original loses its finalizer when it is met [S1.11]', async () => {
+  it('has the finalizer of bcs-drplan-controller removed when it is reconciled [S1.11]', async () => {
     await unreviewed.simplePlan('legacy', [http('a', `${recorder.url}/legacy`)]);
     const create = (name: string) =>
       unreviewed.create<DRPlanExecution>({
@@ -299,7 +299,7 @@ describe('an execution', () => {
       () => unreviewed.get(ended),
       ({ metadata }) => metadata.finalizers === undefined,
     );
-    // One that the original ended, and never let go.
+    // An execution that bcs-drplan-controller finished without removing its finalizer.
     await create('old');
     await unreviewed.ended({ ...ended, metadata: { ...ended.metadata, name: 'old' } });
     await unreviewed.kube.patch(
@@ -314,7 +314,7 @@ describe('an execution', () => {
     );
   });
 
-  it('that somebody resets in Temporal is followed: its stage ends first, and is begun again under the same keys [S5.43]', async () => {
+  it('follows a Temporal reset: its stage ends first, then restarts with the same idempotency keys [S5.43]', async () => {
     await stack.simplePlan('reset', [
       http('one', `${recorder.url}/reset-one`),
       http('two', `${recorder.url}/reset-two?delay=6000`, { interruptible: false }),
@@ -338,7 +338,7 @@ describe('an execution', () => {
     expect(ended.status).toMatchObject({ phase: 'Succeeded', temporal: { workflowId, runId: now.runId } });
     await expectWhole(stack, ended);
     for (const path of ['/reset-one', '/reset-two', '/reset-three']) expect(recorder.effects(path)).toBe(1);
-    // The action that may not be interrupted was over before it was begun again.
+    // The non-interruptible action finished before it was restarted.
     expect(recorder.of('/reset-two')).toHaveLength(2);
   });
 });
@@ -383,7 +383,7 @@ describe('a plan', () => {
       ({ items }) => items.every(({ spec }) => spec.planRef !== 'ten'),
     );
     expect((await history())?.map(({ uid }) => uid)).toEqual(rows.map(({ metadata }) => metadata.uid));
-    // A name that is used again is another execution.
+    // An execution that reuses a name gets its own history entry.
     const name = rows[1]?.metadata.name ?? '';
     const twin = await stack.ended(await stack.execute('ten', again(200), name));
     expect((await history())?.filter((row) => row.name === name).map(({ uid }) => uid)).toEqual([
@@ -399,7 +399,7 @@ describe('a plan', () => {
     expect(edited.status).toMatchObject({ phase: 'Executed', lastExecutionRef: name });
   });
 
-  it('uses workflows of its own namespace unless another is named, and is labelled with a single one [S1.15] [S1.16]', async () => {
+  it('uses workflows from its own namespace by default, and is labeled with its workflow if it has only one [S1.15] [S1.16]', async () => {
     for (const where of [stack, unreviewed]) {
       await where.workflow('shared', {
         actions: [http('a', `${recorder.url}/shared-${where === stack ? 'own' : 'other'}`)],
@@ -425,7 +425,7 @@ describe('a plan', () => {
     expect(recorder.of('/shared-other')).toHaveLength(1);
   });
 
-  it('and workflow say in Ready what was looked at, and change its time with its status only [S1.10]', async () => {
+  it('reports Ready with observedGeneration, and updates lastTransitionTime only when the status changes [S1.10]', async () => {
     const plan = await stack.simplePlan('ready', [http('a', `${recorder.url}/ready`)]);
     const ready = condition(plan, 'Ready');
     expect(ready).toMatchObject({ status: 'True', reason: 'Valid', observedGeneration: 1 });
@@ -445,7 +445,7 @@ describe('a plan', () => {
 });
 
 describe('executor Argo', () => {
-  it('warns, and runs natively all the same [S1.14]', async () => {
+  it('warns and still runs natively [S1.14]', async () => {
     await stack.simplePlan('argo', [http('a', `${recorder.url}/argo`)], {
       workflow: {
         executor: {

@@ -1,4 +1,4 @@
-/** YAML in the shapes and spellings of both generations of the original, applied as it is (S1.2). */
+/** Applies unmodified YAML written for both generations of bcs-drplan-controller (S1.2). */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -54,7 +54,7 @@ describe('samples', () => {
   it.each([
     ['first-generation.yaml', 'first'],
     ['later-generation.yaml', 'later'],
-  ])('of %s are taken as they are, run, and are reverted [S1.2]', async (file, plan) => {
+  ])('in %s are accepted unchanged, run and reverted [S1.2]', async (file, plan) => {
     await apply(file);
     await poll(
       () => stack.getPlan(plan),
@@ -65,7 +65,7 @@ describe('samples', () => {
     await expectWhole(stack, execution);
     if (plan === 'first') {
       expect(JSON.parse(recorder.of('/samples/tell')[0]?.body ?? '')).toEqual({ plan: 'first', attempts: 2 });
-      // What decides a failover: an override that counts at once.
+      // A failover depends on the override being applied immediately.
       expect((await localization(1, 'first-on'))?.spec).toMatchObject({
         overridePolicy: 'ApplyNow',
         priority: 710,
@@ -88,7 +88,7 @@ describe('samples', () => {
     ['installed-by-chart.yaml', 'chart-install-plan', 'chart-overrides-b', { priority: 500 }],
     ['switchover.yaml', 'web-switchover-plan', 'web-switchover-b', { priority: 800 }],
   ])(
-    'of %s are taken as they are, with executions that are files too [S1.2]',
+    'in %s are accepted unchanged, with explicitly named executions [S1.2]',
     async (file, plan, made, spec) => {
       await apply(file);
       await poll(
@@ -111,25 +111,25 @@ describe('samples', () => {
   it.each<[string, Kind, unknown, RegExp]>([
     ['an empty spec', 'DRPlan', undefined, /spec: Required value/],
     [
-      'a plan as an object and "operation", as one of its documents has it',
+      'an object as planRef and an "operation" field, as in the bcs-drplan-controller docs',
       'DRPlanExecution',
       { planRef: { name: 'first', namespace: 'x' }, operation: 'Execute' },
       /spec\.planRef|spec\.operationType/,
     ],
     [
-      'a pod where a Job template has to be',
+      'a pod spec in place of a Job template',
       'DRWorkflow',
       { actions: [{ name: 'sync', type: 'Job', job: { template: { spec: pod } } }] },
       /spec\.actions\[0\]\.job\.template\.spec\.template.*(pod|template)/s,
     ],
     [
-      'a failure policy of a workflow that plans have',
+      'a plan\'s failure policy on a workflow',
       'DRWorkflow',
       { failurePolicy: 'Stop', actions: [{ name: 'a', type: 'HTTP', http: { url: 'http://x/' } }] },
       /failurePolicy.*Stop.*FailFast/s,
     ],
     [
-      'a type of parameter that there never was',
+      'an unknown parameter type',
       'DRWorkflow',
       {
         parameters: [{ name: 'n', type: 'int' }],
@@ -137,7 +137,7 @@ describe('samples', () => {
       },
       /int.*number/s,
     ],
-  ])('with %s are refused, and told why [S1.2]', async (_, kind, spec, message) => {
+  ])('with %s are rejected with an explanation [S1.2]', async (_, kind, spec, message) => {
     const asked = await ask(stack.namespace, kind, 'refused', spec, { dryRun: true });
     expect(asked.message).toMatch(message);
     expect([400, 422]).toContain(asked.status);
