@@ -1,4 +1,4 @@
-/** Strange input: let in and run, or refused with a message that says what is wrong; never more than that. */
+/** Unusual input is either accepted and run, or rejected with a clear message. It has no other effect. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
@@ -24,7 +24,7 @@ const manifest = (text: string): Action => ({
   resource: { manifest: text },
 });
 const head = 'apiVersion: v1\nkind: ConfigMap\n';
-/** Each anchor holds nine of the one before it. */
+/** Each anchor contains nine aliases of the previous one. */
 const bomb = Array.from(
   { length: 12 },
   (_, n) =>
@@ -33,7 +33,7 @@ const bomb = Array.from(
       .join(', ')}]`,
 ).join('\n');
 
-/** What \`drover validate\` says about the same object in a file. */
+/** Returns the errors that `drover validate` reports for the same object in a file. */
 function offline(kind: Kind, name: string, spec: unknown): string {
   const text = JSON.stringify({ apiVersion: API_VERSION, kind, metadata: { name }, spec });
   const { objects, faults } = parseManifests({ file: 'object.json', text });
@@ -45,57 +45,57 @@ function offline(kind: Kind, name: string, spec: unknown): string {
 }
 
 it.each<[string, () => string, RegExp]>([
-  ['a bomb of aliases', () => `${head}metadata: {name: a}\ndata:\n  a: b\n${bomb}\n`, /alias/i],
+  ['an alias bomb', () => `${head}metadata: {name: a}\ndata:\n  a: b\n${bomb}\n`, /alias/i],
   [
-    'an alias of itself',
+    'a recursive alias',
     () => `${head}metadata: &m\n  name: a\n  again: *m\n`,
-    /line 5, column 10: alias \*m stands inside what &m names/,
+    /line 5, column 10: alias \*m is inside its own anchor &m/,
   ],
   [
-    'an alias of itself in a merge',
+    'a recursive alias in a merge key',
     () => `${head}metadata: &m\n  name: a\n  <<: *m\n`,
-    /line 5, column 7: alias \*m stands inside/,
+    /line 5, column 7: alias \*m is inside its own anchor/,
   ],
   [
-    'a key that stands twice',
+    'a duplicate key',
     () => `${head}metadata: {name: a}\ndata:\n  k: one\n  k: two\n`,
     /unique|twice|duplicate/i,
   ],
   [
-    'three hundred levels',
+    '300 levels of nesting',
     () => `${head}metadata: {name: a}\ndata: ${'['.repeat(300)}${']'.repeat(300)}\n`,
     /line 4, column 106: is nested more than 100 levels deep/,
   ],
   [
-    'levels that aliases make',
+    'deep nesting through aliases',
     () =>
       `${head}metadata: {name: a}\na: &a ${'['.repeat(60)}x${']'.repeat(60)}\ndata: ${'['.repeat(60)}*a${']'.repeat(60)}\n`,
     /is nested more than 100 levels deep/,
   ],
-  ['NUL in it', () => `${head}metadata: {name: "a\u0000b"}\n`, /./],
+  ['a NUL character', () => `${head}metadata: {name: "a\u0000b"}\n`, /./],
   [
     'a name of 10,000 characters',
     () => `${head}metadata: {name: ${'n'.repeat(10_000)}}\n`,
-    /metadata\.name .* has 10000 characters, and at most 253/,
+    /metadata\.name .* has 10000 characters, but the limit is 253/,
   ],
   [
-    'a name that is too long without its placeholder',
+    'a name that is too long even without its placeholder',
     () => `${head}metadata: {name: "${'n'.repeat(300)}{{ .planName }}"}\n`,
-    /metadata\.name .* has 300 characters beside its placeholders, and at most 253/,
+    /metadata\.name .* has 300 characters excluding placeholders, but the limit is 253/,
   ],
   [
     'a namespace of 10,000 characters',
     () => `${head}metadata: {name: a, namespace: ${'n'.repeat(10_000)}}\n`,
-    /metadata\.namespace .* at most 63/,
+    /metadata\.namespace .* the limit is 63/,
   ],
   [
-    'a name that leads elsewhere',
+    'a name with path traversal',
     () => `${head}metadata: {name: ../../secrets/x}\n`,
     /metadata\.name .*"\/"/,
   ],
-  ['a tag that makes code', () => `${head}metadata: {name: a}\ndata: !!js/function 'x'\n`, /tag/i],
+  ['a tag that creates a function', () => `${head}metadata: {name: a}\ndata: !!js/function 'x'\n`, /tag/i],
   ['no object', () => '---\n---\n', /manifest/],
-])('a manifest with %s is refused [SEC11] [S6.17]', async (_, text, message) => {
+])('rejects a manifest with %s [SEC11] [S6.17]', async (_, text, message) => {
   const spec = { actions: [manifest(text())] };
   const asked = await ask(stack.namespace, 'DRWorkflow', 'bad', spec, { dryRun: true });
   expect(asked.message).toMatch(/spec\.actions\[0\]\.resource\.manifest/);
@@ -107,7 +107,7 @@ it.each<[string, () => string, RegExp]>([
 
 it.each<[string, (text: string) => Action]>([
   [
-    'the value of an override',
+    'the value of a Localization override',
     (value) => ({
       name: 'a',
       type: 'Localization',
@@ -120,7 +120,7 @@ it.each<[string, (text: string) => Action]>([
     }),
   ],
   [
-    'the value of an override of all clusters',
+    'the value of a Globalization override',
     (value) => ({
       name: 'a',
       type: 'Globalization',
@@ -137,11 +137,11 @@ it.each<[string, (text: string) => Action]>([
     'the manifest of a rollback',
     (text) => ({ ...manifest(`${head}metadata: {name: a}\n`), rollback: { resource: { manifest: text } } }),
   ],
-])('%s is read within the same bounds [S6.17]', async (_, action) => {
+])('parses %s with the same limits [S6.17]', async (_, action) => {
   for (const [text, message] of [
-    ['a: &a\n  b: *a\n', /line 2, column 6: alias \*a stands inside/],
+    ['a: &a\n  b: *a\n', /line 2, column 6: alias \*a is inside its own anchor/],
     [`a: ${'['.repeat(300)}${']'.repeat(300)}`, /nested more than 100 levels deep/],
-    ['a: 1\na: 2\n', /stands twice/],
+    ['a: 1\na: 2\n', /duplicate key "a"/],
   ] as const) {
     const spec = { actions: [action(text)] };
     const asked = await ask(stack.namespace, 'DRWorkflow', 'bad', spec, { dryRun: true });
@@ -151,7 +151,7 @@ it.each<[string, (text: string) => Action]>([
   }
 });
 
-it('a parameter of three hundred levels is refused, in every list of parameters [S6.17]', async () => {
+it('rejects a value nested 300 levels deep in every parameter list [S6.17]', async () => {
   const deep: unknown = JSON.parse(`${'['.repeat(300)}${']'.repeat(300)}`);
   const specs: [Kind, unknown][] = [
     [
@@ -197,13 +197,13 @@ it.each<[string, 'DRWorkflow' | 'DRPlan' | 'DRPlanExecution', unknown, RegExp]>(
     /stages\[0\]\.name/,
   ],
   ['a plan', 'DRPlanExecution', { planRef: 'n'.repeat(10_000), operationType: 'Execute' }, /planRef/],
-])('a name of 10,000 characters of %s is refused [SEC11] [S6.17]', async (_, kind, spec, message) => {
+])('rejects a 10,000-character name for %s [SEC11] [S6.17]', async (_, kind, spec, message) => {
   const asked = await ask(stack.namespace, kind, unique('long'), spec, { dryRun: true });
   expect(asked.message).toMatch(message);
   expect(asked.status).toBe(422);
 });
 
-it('a body of a hundred thousand brackets, and one that is no JSON, bring nothing down [SEC11] [S6.17]', async () => {
+it('rejects a deeply nested body without crashing the webhook [SEC11] [S6.17]', async () => {
   const deep: unknown = JSON.parse(`${'['.repeat(2000)}${']'.repeat(2000)}`);
   const asked = await ask(
     stack.namespace,
@@ -216,7 +216,7 @@ it('a body of a hundred thousand brackets, and one that is no JSON, bring nothin
   expect(asked.message).not.toMatch(/failed calling webhook/);
 });
 
-it('parameters of a megabyte are let in, and of what the API server does not take the reason is told [S6.17]', async () => {
+it('accepts 1 MiB of parameters, and reports the reason when the API server rejects a larger request [S6.17]', async () => {
   const stage = { name: 's', workflows: [{ workflowRef: { name: 'w' } }] };
   const plan = (bytes: number): object => ({
     stages: [stage],
@@ -230,7 +230,7 @@ it('parameters of a megabyte are let in, and of what the API server does not tak
 });
 
 it(
-  'line ends of Windows, a byte order mark and emoji are let in, and arrive [S6.17]',
+  'accepts and applies manifests with CRLF line endings, a byte order mark and emoji [S6.17]',
   { timeout: 60_000 },
   async () => {
     await stack.simplePlan(
@@ -268,7 +268,7 @@ it(
   },
 );
 
-it('the bridge has lived through all of it [SEC11] [S6.17]', async () => {
+it('leaves the bridge running with bounded memory after all of this input [SEC11] [S6.17]', async () => {
   const page = await (await fetch(servers.endpoints.metrics.bridge ?? '')).text();
   const rss = Number(/^process_resident_memory_bytes (\S+)$/m.exec(page)?.[1]);
   expect(rss).toBeGreaterThan(0);

@@ -1,5 +1,5 @@
 /**
- * Parameters and templates as they arrive at a server and in the cluster
+ * Tests the rendered parameters and templates that reach an HTTP server and the cluster
  * (docs/dev/contracts/plans.md#2-parameters-and-templates).
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -33,7 +33,7 @@ const configMap = (name: string) =>
     name,
   });
 
-/** What would be more than a value if it were pasted into text. */
+/** Values that would inject syntax if they were substituted as plain text. */
 const HOSTILE = [
   'x"\n  injected: "yes',
   "'; DROP\n---\nkind: Secret\nmetadata: {name: stolen}",
@@ -49,7 +49,7 @@ const HOSTILE = [
 ];
 
 describe('a value', () => {
-  it('of any content lands as one value: in a URL, a header, a JSON body and a manifest [S2.11] [S2.13] [S4.14]', async () => {
+  it('stays a single value in a URL, a header, a JSON body and a manifest, whatever it contains [S2.11] [S2.13] [S4.14]', async () => {
     await stack.workflow('hostile', {
       parameters: [{ name: 'v' }, { name: 'n' }, { name: 'other', default: 'SECOND PASS' }],
       actions: [
@@ -116,7 +116,7 @@ data:
     expect(await stack.kube.get(stolen)).toBeUndefined();
   });
 
-  it('takes its type where it is a whole unquoted scalar, and is text where it is quoted [S2.12]', async () => {
+  it('keeps its type as a whole unquoted scalar, and becomes a string when quoted [S2.12]', async () => {
     await stack.simplePlan(
       'typed',
       [
@@ -177,7 +177,7 @@ spec:
     });
   });
 
-  it('may be the host of a URL, and then has to make a valid one [S2.13]', async () => {
+  it('can supply the host of a URL if the resulting URL is valid [S2.13]', async () => {
     await stack.simplePlan(
       'host',
       [http('call', '{{ .params.base }}/host', { retryPolicy: { limit: 0 }, timeout: '2s' })],
@@ -192,7 +192,7 @@ spec:
     expect(actionAt(refused, 0, 0, 0)?.message).toMatch(/ftp/);
   });
 
-  it('with a line end never becomes a header [S2.14]', async () => {
+  it('is never sent in a header if it contains a line break [S2.14]', async () => {
     await stack.simplePlan(
       'header',
       [
@@ -214,13 +214,13 @@ spec:
     const ended = await stack.ended(await stack.execute('header', { rerun: 'Allowed', params }));
     expect(ended.status?.phase).toBe('Failed');
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ effect: 'None' });
-    expect(actionAt(ended, 0, 0, 0)?.message).toMatch(/X-Site.*line ends/);
+    expect(actionAt(ended, 0, 0, 0)?.message).toMatch(/X-Site.*line breaks/);
     expect(recorder.of('/header')).toHaveLength(1);
   });
 });
 
 describe('parameters', () => {
-  it('merge from workflow to plan to stage to execution, value before default in each [S2.1]', async () => {
+  it('merge in the order workflow, plan, stage, execution, with value overriding default at each level [S2.1]', async () => {
     const names = ['w', 'p', 's', 'x', 'default-in-plan', 'emptied', 'kept', 'my_x', 'my-x'];
     await stack.workflow('levels', {
       parameters: [
@@ -271,7 +271,7 @@ describe('parameters', () => {
     });
   });
 
-  it('that are required are not satisfied by an empty text [S2.2]', async () => {
+  it('that are required are not satisfied by an empty string [S2.2]', async () => {
     await stack.simplePlan('empty', [http('a', `${recorder.url}/empty`)], {
       workflow: { parameters: [{ name: 'site', required: true }] },
       plan: { globalParams: [{ name: 'site', value: '' }] },
@@ -279,7 +279,7 @@ describe('parameters', () => {
     await expect(stack.execute('empty')).rejects.toThrow(/"site" is required/);
   });
 
-  it('that nobody knows or uses are warned of, and are let in [S2.5]', async () => {
+  it('that are undeclared or unused are accepted with a warning [S2.5]', async () => {
     await stack.workflow('unused', {
       parameters: [{ name: 'used', default: 'a' }],
       actions: [http('a', `${recorder.url}/{{ .params.used }}`)],
@@ -295,14 +295,14 @@ describe('parameters', () => {
     });
     expect(workflow).toMatchObject({
       status: 201,
-      warnings: expect.arrayContaining([expect.stringMatching(/"never" is used by no action/)]),
+      warnings: expect.arrayContaining([expect.stringMatching(/"never" is not used by any action/)]),
     });
   });
 
   it.each<[string, string, string]>([
     ['number', 'many', '4'],
     ['boolean', 'maybe', 'true'],
-  ])('declared as %s have that type at every level [S2.3]', async (type, bad, good) => {
+  ])('declared as %s are type-checked at every level [S2.3]', async (type, bad, good) => {
     const name = unique('type');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}/{{ .params.v }}`)], {
       workflow: { parameters: [{ name: 'v', type: type as 'number', default: good }] },
@@ -332,7 +332,7 @@ describe('parameters', () => {
 });
 
 describe('placeholders', () => {
-  it('name the plan, the execution, the operation and outputs; the phase also of what was skipped [S2.7]', async () => {
+  it('resolve the plan, execution, operation and outputs, including the phase of a skipped action [S2.7]', async () => {
     await stack.simplePlan('names', [
       http('first', `${recorder.url}/names-first?body=said`, {
         rollback: { http: { url: `${recorder.url}/names-undo/{{ .operation }}`, method: 'POST' } },
@@ -355,7 +355,7 @@ describe('placeholders', () => {
     expect(recorder.requests.some(({ path }) => path.startsWith('/names-undo/'))).toBe(true);
   });
 
-  it('have a default for what is missing or empty [S2.8]', async () => {
+  it('use their default for a missing or empty value [S2.8]', async () => {
     await stack.simplePlan(
       'defaults',
       [
@@ -406,13 +406,13 @@ describe('placeholders', () => {
   });
 
   it.each<[string, string, RegExp]>([
-    ['a pipeline of its own', '{{ .params.x | upper }}', /upper/],
-    ['an index', '{{ index .params "x" }}', /cannot be filled in/],
-    ['a name with a dot', '{{ .params.a.b }}', /cannot be filled in/],
-    ['an output of nobody', '{{ .outputs.nobody.phase }}', /nobody/],
+    ['an unsupported pipeline', '{{ .params.x | upper }}', /upper/],
+    ['an index', '{{ index .params "x" }}', /is not a valid placeholder/],
+    ['a name with a dot', '{{ .params.a.b }}', /is not a valid placeholder/],
+    ['an output of an unknown action', '{{ .outputs.nobody.phase }}', /nobody/],
     ['an output of a later action', '{{ .outputs.later.phase }}', /later/],
-    ['an output that its type never has', '{{ .outputs.job.httpResponse.body }}', /httpResponse/],
-  ])('that cannot work are refused at admission: %s [S2.9] [S2.10]', async (_, body, message) => {
+    ['an output that the action type does not have', '{{ .outputs.job.httpResponse.body }}', /httpResponse/],
+  ])('that are invalid are rejected at admission: %s [S2.9] [S2.10]', async (_, body, message) => {
     const job = {
       name: 'job',
       type: 'Job',
@@ -436,7 +436,7 @@ describe('placeholders', () => {
     expect(asked.message).not.toMatch(/spec\.actions\[[02]\]/);
   });
 
-  it('without a value fail the execution before any action, where nobody has looked before [S2.10]', async () => {
+  it('without a value fail the execution before any action runs if admission was bypassed [S2.10]', async () => {
     await unreviewed.workflow('late', {
       actions: [
         http('first', `${recorder.url}/late`),

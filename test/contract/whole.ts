@@ -1,11 +1,11 @@
-/** What holds of every execution that has ended, whatever it ran and however it went (S5.22). */
+/** Invariants of every finished execution, regardless of its plan and outcome (S5.22). */
 import { expect } from 'vitest';
 import { isTerminalItem } from '../../api/core/phase.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { condition } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
-/** Everything of a status that can be open or closed. */
+/** Lists every stage, workflow and action in the status. */
 function items({ status }: DRPlanExecution) {
   return (status?.stageStatuses ?? []).flatMap((stage) => [
     { at: stage.name, ...stage },
@@ -16,7 +16,9 @@ function items({ status }: DRPlanExecution) {
   ]);
 }
 
-/** Checks the status of an ended execution, and that its plan is free and keeps one row of it. */
+/**
+ * Checks the status of a finished execution, and that its plan is unlocked and has exactly one history entry for it.
+ */
 export async function expectWhole(stack: Stack, execution: DRPlanExecution): Promise<void> {
   const { status, metadata } = execution;
   expect(['Succeeded', 'Failed', 'Cancelled']).toContain(status?.phase);

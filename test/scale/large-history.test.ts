@@ -1,4 +1,4 @@
-/** A stage whose history is as large as Temporal lets it become: whoever has to read it does so in fixed memory. */
+/** A stage history close to Temporal's size limit must be read in constant memory. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { canMeasure, resetPeak, usageOf } from '../../bench/lib/processes.js';
 import { historyPages } from '../../client/runs/history-pages.js';
@@ -19,15 +19,15 @@ beforeAll(async () => {
 });
 afterAll(() => stack.close());
 
-/** Bridge and worker as they are now: other tests may have started them anew. */
+/** Reads the current PIDs of the bridge and the worker, which other tests may have restarted. */
 async function programs(): Promise<{ bridge: number; worker: number }> {
   const { bridge, worker } = (await readEndpoints(dataPaths(servers.dataDir).endpoints))?.pids ?? {};
-  if (typeof bridge !== 'number' || typeof worker !== 'number') throw new Error('bridge and worker must run');
+  if (typeof bridge !== 'number' || typeof worker !== 'number') throw new Error('the bridge and the worker must be running');
   return { bridge, worker };
 }
 
 it(
-  '[F4] is ended and reverted although one of its stages has 45 MB of history, and the bridge hardly grows [S5.41] [S6.16]',
+  'ends and reverts a run with a 45 MB stage history, with little memory growth in the bridge [S5.41] [S6.16]',
   { tags: ['nightly'] },
   async () => {
     const { bridge, worker } = await programs();
@@ -40,7 +40,7 @@ it(
     const waiting = await stack.until(execution, (now) => actionAt(now, 0, 0, 1)?.phase === 'Running');
     const workflowId = stageWorkflowId(waiting.status?.temporal?.workflowId ?? '', 0);
     const stage = stack.temporal.workflow.getHandle(workflowId);
-    // What the worker does not take up costs it nothing.
+    // Stop the worker so that it does not spend resources on the signals.
     process.kill(worker, 'SIGSTOP');
     let before: Awaited<ReturnType<typeof usageOf>> | undefined;
     try {
@@ -76,7 +76,7 @@ it(
     expect(reverted.status, reverted.status?.message).toMatchObject({ phase: 'Succeeded' });
     if (before === undefined) return;
     const { peakMiB = 0 } = (await usageOf(bridge)) ?? {};
-    // What was read is taken back after some tens of MB, however much more comes.
+    // Garbage collection frees the pages after a few tens of MB, however large the history is.
     expect(peakMiB - before.rssMiB).toBeLessThan(100);
   },
 );

@@ -1,4 +1,4 @@
-/** Runs of many actions that read of each other: what is carried does not grow with the square of them. */
+/** In runs with many actions that refer to each other, payload sizes must not grow quadratically. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { historySizes } from '../support/history-sizes.js';
@@ -25,7 +25,7 @@ const create = (name: string, more: Partial<Action> = {}): Action => ({
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Temporal takes 2 MiB a payload, 4 MB a message and 50 MiB a history: a tenth of each. */
+/** Expects at most a tenth of Temporal's limits: 2 MiB per payload, 4 MB per message and 50 MiB per history. */
 async function expectSmall({ status }: DRPlanExecution): Promise<void> {
   for (const size of await historySizes(stack.temporal, status?.temporal?.workflowId ?? '', 1)) {
     if (process.env.DROVER_TELL_SIZES !== undefined) process.stderr.write(`${JSON.stringify(size)}\n`);
@@ -50,11 +50,11 @@ async function expectRunAndRevert(plan: string, timeoutMs: number): Promise<void
   expect(left.items).toEqual([]);
 }
 
-/** Natural, and asks for the phases of all. */
+/** A realistic condition that reads the phases of all actions. */
 const WHEN = "!phases.exists(n, phases[n] == 'Failed')";
 
 it(
-  '[F3] 100 actions in order, each on the condition that nothing has failed so far, run and are reverted [S6.10]',
+  'runs and reverts 100 sequential actions, each with the condition that nothing has failed [S6.10]',
   { tags: ['nightly'] },
   async () => {
     const actions = Array.from({ length: 100 }, (_, index) => create(`deep-${index}`, { when: WHEN }));
@@ -64,7 +64,7 @@ it(
 );
 
 it(
-  '[F3] 450 actions at once, each on that condition, run, and those that changed something are reverted',
+  'runs 450 concurrent actions with that condition, and reverts those that made a change',
   { tags: ['nightly'] },
   async () => {
     const wait = (name: string): Action => ({ name, type: 'Wait', wait: { duration: '1ms' } });
@@ -79,7 +79,7 @@ it(
 );
 
 it(
-  '[F3] 250 objects of one action and 120 readers of its phase at once run and are reverted',
+  'runs and reverts an action with 250 objects and 120 concurrent actions that read its phase',
   { tags: ['nightly'] },
   async () => {
     const name = (index: number): string => `wide-${index}-${'x'.repeat(80)}`;
@@ -102,7 +102,7 @@ it(
   },
 );
 
-it('[F3] a plan that could not be run or reverted is refused at admission, with the figure [S6.10]', async () => {
+it('rejects a plan at admission if it is too large to run or revert, and reports its size [S6.10]', async () => {
   const nameOf = (index: number): string => `${index}-`.padEnd(240, 'n');
   const actions = Array.from({ length: 190 }, (_, index) => ({
     ...create('a'),
@@ -116,5 +116,5 @@ it('[F3] a plan that could not be run or reverted is refused at admission, with 
   }));
   const asked = await ask(stack.namespace, 'DRPlan', 'long', { stages });
   expect(asked.status).toBe(403);
-  expect(asked.message).toMatch(/would take \d{4} KiB to start, and Temporal takes 1984 KiB; split the plan/);
+  expect(asked.message).toMatch(/would need \d{4} KiB of input, but Temporal accepts at most 1984 KiB; split the plan/);
 });

@@ -1,4 +1,4 @@
-/** Plans whose snapshot is stored in compressed parts: what is stored once serves every later run, in whatever form. */
+/** Large plan snapshots are stored in compressed parts. Later runs reuse the stored parts, whatever their form. */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ interface Revision extends KubeObject {
   data?: object;
 }
 
-/** Text that does not get much smaller. */
+/** Returns text that compresses poorly. */
 function noise(characters: number): string {
   let [text, seed] = ['', 'seed'];
   while (text.length < characters) {
@@ -37,7 +37,7 @@ function noise(characters: number): string {
 
 const CONTENT = noise(60_000);
 
-/** As many actions as come to the size; one of them is carried out. */
+/** Returns enough actions to reach the given size. Only the first one runs. */
 const actionsOf = (kib: number): Action[] =>
   Array.from({ length: Math.ceil(kib / 60) }, (_, index) => ({
     name: `part-${index}`,
@@ -67,7 +67,7 @@ async function revert(execution: DRPlanExecution): Promise<void> {
 }
 
 it(
-  '[F1] runs, is reverted and runs again, the stored parts unchanged and without owners, and no log tells their content [S5.7] [S5.19] [S6.15]',
+  'runs, reverts and reruns a plan while its stored parts stay unchanged, unowned and out of the logs [S5.7] [S5.19] [S6.15]',
   { tags: ['nightly'] },
   async () => {
     await stack.simplePlan('noise', actionsOf(1020));
@@ -97,7 +97,7 @@ it(
 );
 
 it(
-  '[F1] uses what an earlier release has stored, in another order and owned by a run that is gone by then',
+  'reuses parts that an earlier release stored with a different key order and an owner that is later deleted',
   { tags: ['nightly'] },
   async () => {
     await stack.simplePlan('stored', actionsOf(300));
@@ -126,7 +126,7 @@ it(
   },
 );
 
-it('[F1] is removed once no execution names it [S5.19]', { tags: ['nightly'] }, async () => {
+it('removes a snapshot once no execution refers to it [S5.19]', { tags: ['nightly'] }, async () => {
   await stack.simplePlan('left', actionsOf(1));
   await stack.simplePlan('kept', actionsOf(1));
   const execution = await run('left');

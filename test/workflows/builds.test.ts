@@ -1,4 +1,4 @@
-/** Several builds of workers beside each other: each run is carried on by the build that began it. */
+/** With several worker builds running side by side, each run stays on the build that started it. */
 import { execFile } from 'node:child_process';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -32,7 +32,7 @@ let runs: Runs;
 
 const buildOf = (buildId: string) => ({ deploymentName: '', buildId, pinsRuns: true });
 
-/** Starts a build beside another one, and lets it begin runs as a worker does. */
+/** Starts a worker of a build, optionally alongside another one, and makes that build current as a real worker does. */
 async function start(buildId: string, beside?: ScriptedWorker): Promise<ScriptedWorker> {
   const worker = await startScriptedWorker(servers.temporal, namespace, {
     build: buildOf(buildId),
@@ -55,7 +55,7 @@ afterAll(async () => {
   await two?.close();
 });
 
-/** Waits a while, then acts. */
+/** Stages that wait for `ms` and then run one action. */
 const paused = (ms: number) => {
   const pause = action('pause', { type: 'Wait', step: { kind: 'timer', ms }, harmless: true });
   return stages({ name: 'only', workflows: [workflow([pause, 'a'])] });
@@ -63,8 +63,8 @@ const paused = (ms: number) => {
 const buildsOf = async ({ handle: { workflowId } }: ScriptedRun): Promise<unknown[]> =>
   Promise.all([workflowId, `${workflowId}/s0`].map(async (id) => (await runs.describe(id))?.build));
 
-it('the worker names its build, and with DROVER_PIN_RUNS lets a new one begin runs', async () => {
-  // Of its own: on that of the stack no other worker would be given tasks any more.
+it('the worker reports its build and makes it current when DROVER_PIN_RUNS is set', async () => {
+  // Uses a separate Temporal server, because on the shared one no other worker would receive tasks afterward.
   const temporal = await startSecondTemporal();
   const connection = await Connection.connect({ address: temporal.address });
   const folder = await mkdtemp(join(tmpdir(), 'drover-build-'));
@@ -103,7 +103,7 @@ it('the worker names its build, and with DROVER_PIN_RUNS lets a new one begin ru
 });
 
 describe('a run', () => {
-  it('stays with the build that began it, while a newer one begins others; without workers of it, it says so and can be moved [S6.22]', async () => {
+  it('stays on the build that started it while new runs use a newer one, and can be moved when that build has no workers [S6.22]', async () => {
     const [begun, stranded] = [
       await one.run({ stages: paused(4_000) }),
       await one.run({ stages: paused(9_000) }),

@@ -35,7 +35,7 @@ const CANCELLED = [
   'three=Skipped(Skipped:d=Skipped/Cancelled)',
 ];
 
-// Runs are apart from each other, and some wait for a last attempt of what was terminated.
+// The runs are independent, and some wait for the last attempt of a terminated stage, so the tests run concurrently.
 describe.concurrent('cancel', () => {
   it.for<[string, (run: ScriptedRun) => Promise<unknown>, object]>([
     ['signal without an argument', (run: ScriptedRun) => run.handle.signal('cancel'), { via: 'Signal' }],
@@ -50,10 +50,10 @@ describe.concurrent('cancel', () => {
         run.handle.signal('cancel', { reason: 'r', requestedBy: 'ann', via: 'Annotation' }),
       { via: 'Annotation', reason: 'r', requestedBy: 'ann' },
     ],
-    ['signal with nonsense', (run: ScriptedRun) => run.handle.signal('cancel', [1, null]), { via: 'Signal' }],
+    ['signal with an invalid argument', (run: ScriptedRun) => run.handle.signal('cancel', [1, null]), { via: 'Signal' }],
     ['cancel request', (run: ScriptedRun) => run.handle.cancel(), { via: 'CancelRequest' }],
   ])(
-    'by %s interrupts what runs, skips the rest, and says who asked [S5.30]',
+    'by %s interrupts the running action, skips the rest and records the requester [S5.30]',
     async ([, cancel, record], { expect }) => {
       const run = await scripted.run({ stages: plan() }, endless);
       await until(run, 'start endless');
@@ -77,14 +77,14 @@ describe.concurrent('cancel', () => {
     expect(run.recording.finish?.cancelRequest).toMatchObject({ via: 'CancelRequest' });
   });
 
-  it('that comes after the last action changes nothing [S5.30]', async ({ expect }) => {
+  it('after the last action has no effect [S5.30]', async ({ expect }) => {
     const run = await scripted.run({ stages: stages({ name: 's', workflows: [workflow(['a'])] }) });
     const result = await run.result();
     await run.handle.signal('cancel').catch(() => undefined);
     expect(result.phase).toBe('Succeeded');
   });
 
-  it('lets an action that is not interruptible finish [S3.12]', async ({ expect }) => {
+  it('lets a non-interruptible action finish [S3.12]', async ({ expect }) => {
     const run = await scripted.run(
       {
         stages: stages({ name: 's', workflows: [workflow([action('slow', { interruptible: false }), 'b'])] }),
@@ -116,7 +116,7 @@ describe.concurrent('cancel', () => {
     );
     await until(run, 'start flaky');
     const stage = run.handle.client.getHandle(`${run.handle.workflowId}/s0`);
-    // The failure of the attempt has arrived: the next one is a minute away.
+    // Wait until the attempt's failure is recorded. The next attempt is a minute away.
     await expect
       .poll(async () => (await stage.describe()).raw.pendingActivities?.some((one) => one.lastFailure), {
         timeout: 20_000,
@@ -128,7 +128,7 @@ describe.concurrent('cancel', () => {
     expect(phasesOf(result.stages)).toEqual(['s=Failed(Failed:flaky=Failed/Cancelled)']);
   });
 
-  it('settles what a timeout has left running before the next stage begins [F9] [S3.26]', async ({
+  it('settles a timed-out action before the next stage starts [S3.26]', async ({
     expect,
   }) => {
     const list = stages(
@@ -137,7 +137,7 @@ describe.concurrent('cancel', () => {
     );
     const run = await scripted.run(
       { stages: list },
-      { stuck: () => Promise.reject(ApplicationFailure.nonRetryable('no end within 1s', UNSETTLED)) },
+      { stuck: () => Promise.reject(ApplicationFailure.nonRetryable('timed out after 1s', UNSETTLED)) },
     );
     const result = await run.result();
     const { events } = run.recording;
@@ -145,10 +145,10 @@ describe.concurrent('cancel', () => {
     expect(events.indexOf('start later')).toBeGreaterThan(events.indexOf('settle stuck'));
     expect(phasesOf(result.stages)[0]).toBe('one=Failed(Failed:stuck=Failed/Timeout)');
     const [stuck] = result.stages[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
-    expect(stuck?.message).toBe('no end within 1s; settled');
+    expect(stuck?.message).toBe('timed out after 1s; settled');
   });
 
-  it('a stage workflow terminated from outside is a failed stage, kept as status shows it [S5.42]', async ({
+  it('fails a stage whose workflow is terminated externally and marks it as interrupted [S5.42]', async ({
     expect,
   }) => {
     const run = await scripted.run({ stages: plan() }, endless);
@@ -162,7 +162,7 @@ describe.concurrent('cancel', () => {
     });
   });
 
-  it('what a terminated stage had begun and not ended is settled before the run goes on [S5.42]', async ({
+  it('settles the unfinished actions of a terminated stage before the run continues [S5.42]', async ({
     expect,
   }) => {
     const lost = action('lost', {
@@ -187,7 +187,7 @@ describe.concurrent('cancel', () => {
     ]);
   });
 
-  it('a settlement settles what a stage had begun whose run was terminated with it [S5.42] [S5.59]', async ({
+  it('settles the unfinished actions in a separate workflow if both the stage and its run are terminated [S5.42] [S5.59]', async ({
     expect,
   }) => {
     const lost = action('lost', {
@@ -254,7 +254,7 @@ describe.concurrent('cancel', () => {
     ]);
   });
 
-  it('of a run that was reset reaches the stage of before, and begins nothing', async ({ expect }) => {
+  it('of a reset run reaches the stage started before the reset and starts nothing new', async ({ expect }) => {
     const run = await scripted.run({ stages: plan() }, endless);
     await until(run, 'start endless');
     const { client, workflowId } = run.handle;
@@ -267,7 +267,7 @@ describe.concurrent('cancel', () => {
       workflowTaskFinishEventId: first?.eventId,
       requestId: 'reset-then-cancel',
     });
-    // The stage of before still runs, and so the run waits for it.
+    // The stage started before the reset is still running, so the run waits for it.
     const earlier = client.getHandle(`${workflowId}/s1`);
     expect((await earlier.describe()).status.name).toBe('RUNNING');
     await client.getHandle(workflowId).signal('cancel');
@@ -292,7 +292,7 @@ describe('pause', () => {
     return { flaky: () => Promise.resolve((calls += 1) === 1 ? ({ phase: 'Failed' } as const) : {}) };
   };
 
-  it('retries the failed action in a new round and goes on [S3.8] [S4.12]', async ({ expect }) => {
+  it('retries the failed action in a new round and continues [S3.8] [S4.12]', async ({ expect }) => {
     const run = await scripted.run({ onFailure: 'Pause', stages: list() }, flaky());
     await paused(run);
     expect((await run.handle.query<RunProgress>('progress')).stages[0]?.phase).toBe('Running');
@@ -307,7 +307,7 @@ describe('pause', () => {
     expect(result.stages[0]?.workflowExecutions?.[0]?.actionStatuses?.[0]?.round).toBe(1);
   });
 
-  it('skips the failed action on request, says by whom, and runs what depends on it [S4.12] [S6.20]', async ({
+  it('skips the failed action on request, records the requester and runs its dependents [S4.12] [S6.20]', async ({
     expect,
   }) => {
     const run = await scripted.run({ onFailure: 'Pause', stages: list() }, flaky());
@@ -320,7 +320,7 @@ describe('pause', () => {
     expect(skipped?.message).toContain('ann');
   });
 
-  it('fails on abort, and is cancelled by a cancel [S4.12]', async ({ expect }) => {
+  it('ends as Failed on abort and as Cancelled on cancel [S4.12]', async ({ expect }) => {
     const aborted = await scripted.run({ onFailure: 'Pause', stages: list() }, flaky());
     await paused(aborted);
     await aborted.handle.signal('abort');
@@ -331,7 +331,7 @@ describe('pause', () => {
     expect(await cancelled.result()).toMatchObject({ phase: 'Cancelled' });
   });
 
-  it('reminds while it waits [S4.12]', async ({ expect }) => {
+  it('sends reminders while it waits [S4.12]', async ({ expect }) => {
     const run = await scripted.run({ onFailure: 'Pause', stages: list() }, flaky());
     await paused(run);
     await expect
@@ -341,7 +341,7 @@ describe('pause', () => {
     await run.result();
   });
 
-  it('reminds a hundred times at most, and goes on waiting without a timer [S4.12]', async ({ expect }) => {
+  it('sends at most 100 reminders and then waits without a timer [S4.12]', async ({ expect }) => {
     const bounds = { undoStepMs: 60_000, settleMs: 60_000, pauseReminderMs: 1 };
     const run = await scripted.run({ onFailure: 'Pause', stages: list(), bounds }, flaky());
     const reminder = (): number | undefined => run.recording.mirrors.at(-1)?.paused?.reminder;
@@ -368,7 +368,7 @@ describe('rollback', () => {
       { name: 'two', workflows: [workflow([action('c', { type: 'Job' }), 'plain', 'bad'])] },
     );
 
-  it('undoes in reverse, ends Failed, and says what was not undone [S4.13]', async ({ expect }) => {
+  it('undoes actions in reverse order, ends as Failed and lists those that were not undone [S4.13]', async ({ expect }) => {
     const run = await scripted.run(
       { onFailure: 'Rollback', stages: list() },
       { bad: { phase: 'Failed', effect: 'None' } },
@@ -398,7 +398,7 @@ describe('rollback', () => {
     expect(run.recording.finish?.rolledBack?.message).toContain('0/0/0');
   });
 
-  it('goes on when a cancel comes, and stops when it is forced [S5.33]', async ({ expect }) => {
+  it('continues after a cancel and stops after a forced cancel [S5.33]', async ({ expect }) => {
     const script = {
       bad: { phase: 'Failed', effect: 'None' } as const,
       'undo b': () => untilCancelled(1000),
