@@ -2,7 +2,7 @@ import { setImmediate as tick } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { createWaitingLine } from './waiting-line.js';
 
-it('gives room to those that have waited longest, and none to a newcomer before them [T2.5]', async () => {
+it('admits the longest waiters first, and no newcomer ahead of them [T2.5]', async () => {
   const wait = createWaitingLine();
   const started: number[] = [];
   let hasRoom = false;
@@ -16,7 +16,7 @@ it('gives room to those that have waited longest, and none to a newcomer before 
   expect(started).toEqual([1, 2, 3]);
 });
 
-it('is not held up by one that was cancelled [T2.5]', async () => {
+it('is not blocked by a canceled waiter [T2.5]', async () => {
   const wait = createWaitingLine();
   const signal = AbortSignal.abort(new Error('cancelled'));
   await expect(wait({ since: 1, waitMs: Infinity, signal }, () => Promise.resolve('full'))).rejects.toThrow(

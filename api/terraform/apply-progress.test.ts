@@ -9,7 +9,7 @@ const move = (
   status: ResourceMove['status'],
 ): ResourceMove => ({ address, action, status });
 
-it('of a lost apply all is in doubt that its last state does not show to be done [T8.9]', () => {
+it('after a lost apply, every change that the last state does not confirm is in doubt [T8.9]', () => {
   const after = gatherInstances();
   for (const name of [
     { type: 't', name: 'there' },
@@ -40,7 +40,7 @@ it('of a lost apply all is in doubt that its last state does not show to be done
   ]);
 });
 
-it('a replacement is in doubt while the state has the object that it replaced [T8.9]', () => {
+it('a replacement is in doubt while the state still has the old object [T8.9]', () => {
   const after = gatherInstances();
   after.add({ key: instanceKey({ type: 't', name: 'lost' }), isDeposed: false, id: 'old' });
   after.add({ key: instanceKey({ type: 't', name: 'saved' }), isDeposed: false, id: 'new' });

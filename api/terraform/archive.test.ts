@@ -12,36 +12,36 @@ const hardlink = (path: string, target: string): ArchiveEntry => ({
   target,
 });
 
-describe('an archive is refused [T5.2]', () => {
+describe('an archive is rejected [T5.2]', () => {
   it.each([
-    ['with an absolute name', [file('/etc/passwd')], 'has an absolute name'],
-    ['with a name of Windows', [file('C:\\x')], 'has an absolute name'],
-    ['with a name that leads out', [file('a/../../b')], "escapes the archive with \"..\""],
+    ['with an absolute path', [file('/etc/passwd')], 'is an absolute path'],
+    ['with a Windows path', [file('C:\\x')], 'is an absolute path'],
+    ['with a path that escapes it', [file('a/../../b')], "escapes the archive with \"..\""],
     ['with a NUL in a name', [file('a\0b')], 'has a NUL'],
     ['with a device', [{ path: 'd', kind: 'other', size: 0 }], 'is a device, a pipe or a socket'],
-    ['with a link to an absolute place', [symlink('a', '/etc')], 'which is outside'],
-    ['with a link that leads out', [symlink('a/b', '../..')], 'leads outside or in a circle'],
+    ['with a link to an absolute path', [symlink('a', '/etc')], 'which is outside'],
+    ['with a link that escapes it', [symlink('a/b', '../..')], 'escapes the archive or forms a loop'],
     [
-      'with links that lead out together',
+      'with links that escape it in combination',
       [folder('a'), symlink('a/up', '..'), symlink('a/c', 'up/..')],
-      'leads outside',
+      'escapes the archive or forms a loop',
     ],
-    ['with links in a circle', [symlink('a', 'b'), symlink('b', 'a')], 'in a circle'],
-    ['with a file behind a link', [symlink('a', 'b'), file('a/x')], 'would be written through the link "a"'],
+    ['with a link loop', [symlink('a', 'b'), symlink('b', 'a')], 'forms a loop'],
+    ['with a file under a link', [symlink('a', 'b'), file('a/x')], 'would be written through the link "a"'],
     [
-      'with a file before the link that it is behind',
+      'with a file under a link that is listed later',
       [file('a/x'), symlink('a', 'b')],
       'would be written through the link "a"',
     ],
-    ['with a file in the place of a link', [symlink('a', 'b'), file('a')], 'stands in it twice'],
-    ['with a hard link to nothing', [hardlink('a', 'b')], 'which is no file in it'],
-    ['with a hard link outside', [hardlink('a', '../b')], 'which is no file in it'],
+    ['with a file at the same path as a link', [symlink('a', 'b'), file('a')], 'appears twice'],
+    ['with a dangling hard link', [hardlink('a', 'b')], 'which is not a file in the archive'],
+    ['with a hard link that escapes it', [hardlink('a', '../b')], 'which is not a file in the archive'],
     [
       'with too many entries',
       Array.from({ length: MAX_ARCHIVE_ENTRIES + 1 }, (_, i) => file(String(i))),
       'it has 10001 entries',
     ],
-    ['with too many bytes', [file('a', MAX_ARCHIVE_BYTES), file('b')], 'are larger than 52428800 bytes'],
+    ['with too many bytes', [file('a', MAX_ARCHIVE_BYTES), file('b')], 'total more than 52428800 bytes'],
   ] as [string, ArchiveEntry[], string][])('%s', (_, entries, message) => {
     expect(checkArchive(entries)).toEqual({
       reason: 'InvalidArchive',
@@ -50,7 +50,7 @@ describe('an archive is refused [T5.2]', () => {
   });
 });
 
-it('what an archive may hold is kept in order, with its names made plain', () => {
+it('keeps allowed entries in order and normalizes their paths', () => {
   const entries = [
     folder('./'),
     folder('./mod/'),
@@ -70,7 +70,7 @@ it('what an archive may hold is kept in order, with its names made plain', () =>
   ]);
 });
 
-it('what engines keep for themselves is left out, as it would decide where state is kept', () => {
+it('omits the engine\'s own files, which would control where the state is stored', () => {
   const names = [
     '.terraform/terraform.tfstate',
     'x/.terraform',

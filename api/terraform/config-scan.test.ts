@@ -3,15 +3,15 @@ import { isConfigFile, refuseConfig } from './config-scan.js';
 
 const scan = (text: string, name = 'main.tf') => refuseConfig([{ name, text }]);
 
-describe('blocks that take state elsewhere are refused [T5.3]', () => {
+describe('rejects blocks that change how the state is stored [T5.3]', () => {
   it.each([
     ['backend', 'terraform {\n  backend "s3" {\n    bucket = "b"\n  }\n}', 'BackendConflict', 2],
     ['cloud', 'terraform {\n  cloud {}\n}', 'BackendConflict', 2],
     ['encryption', 'terraform {\n  encryption {\n  }\n}', 'EncryptionUnsupported', 2],
-    ['a quoted label with a bracket in it', 'terraform {\n  backend "{" {}\n}', 'BackendConflict', 2],
+    ['a quoted label that contains a brace', 'terraform {\n  backend "{" {}\n}', 'BackendConflict', 2],
     ['a label without quotes', 'terraform {\n  backend local {}\n}', 'BackendConflict', 2],
     [
-      'after a block of its own',
+      'after another nested block',
       'terraform {\n required_providers {}\n backend "s3" {}\n}',
       'BackendConflict',
       3,
@@ -22,27 +22,27 @@ describe('blocks that take state elsewhere are refused [T5.3]', () => {
       'BackendConflict',
       4,
     ],
-    ['after a comment in between', 'terraform /* { */ {\n  backend /* } */ "s3" {}\n}', 'BackendConflict', 2],
+    ['with comments in the block headers', 'terraform /* { */ {\n  backend /* } */ "s3" {}\n}', 'BackendConflict', 2],
     [
-      'after a text with brackets',
+      'after a string with braces',
       'locals {\n  a = "}${"}"}"\n}\nterraform {\n  backend "s3" {}\n}',
       'BackendConflict',
       5,
     ],
     [
-      'after a heredoc with brackets',
+      'after a heredoc with braces',
       'locals {\n a = <<-EOT\n  }}}\n  EOT\n}\nterraform {\n backend "s3" {}\n}',
       'BackendConflict',
       7,
     ],
     [
-      'after a heredoc whose template has its marker',
+      'after a heredoc whose interpolation contains its marker',
       'locals {\n a = <<E\n${\nE\n}\nE\n}\nterraform {\n backend "s3" {}\n}',
       'BackendConflict',
       9,
     ],
     [
-      'after a byte order mark, with line ends of Windows',
+      'after a byte order mark, with Windows line endings',
       '\uFEFFterraform {\r\n  backend "s3" {\r\n  }\r\n}',
       'BackendConflict',
       2,
@@ -58,15 +58,15 @@ describe('blocks that take state elsewhere are refused [T5.3]', () => {
   ])('%s', (_, text, reason, line) => {
     const refusal = scan(text);
     expect(refusal?.reason).toBe(reason);
-    expect(refusal?.message).toContain(`main.tf, line ${line}: terraform has a block "`);
+    expect(refusal?.message).toContain(`main.tf, line ${line}: the terraform block contains "`);
   });
 
   it.each([
     ['object', '{"terraform": {"backend": {"s3": {}}}}', 'BackendConflict'],
     ['list of objects', '{"terraform": [{}, {"cloud": {}}]}', 'BackendConflict'],
-    ['list as the document', '[{"terraform": {"encryption": {}}}]', 'EncryptionUnsupported'],
-    ['list in a list', '[{"terraform": [{"backend": [{"s3": {}}]}]}]', 'BackendConflict'],
-    ['key that stands twice', '{"terraform": {"backend": {"s3": {}}}, "terraform": {}}', 'BackendConflict'],
+    ['top-level list', '[{"terraform": {"encryption": {}}}]', 'EncryptionUnsupported'],
+    ['nested lists', '[{"terraform": [{"backend": [{"s3": {}}]}]}]', 'BackendConflict'],
+    ['duplicate key', '{"terraform": {"backend": {"s3": {}}}, "terraform": {}}', 'BackendConflict'],
     ['key with escapes', '{"terraform": {"back\\u0065nd": {"s3": {}}}}', 'BackendConflict'],
   ])('in JSON: %s', (_, text, reason) => {
     expect(scan(text, 'main.tf.json')?.reason).toBe(reason);
@@ -74,50 +74,50 @@ describe('blocks that take state elsewhere are refused [T5.3]', () => {
   });
 });
 
-describe('what only looks like such a block is none [T5.3]', () => {
+describe('accepts text that only resembles such a block [T5.3]', () => {
   it.each([
     ['a comment', '# terraform {\n// backend "s3" {}\n/* terraform { cloud {} } */'],
     ['a heredoc', 'locals {\n  a = <<EOT\nterraform {\n  backend "s3" {}\n}\nEOT\n}'],
-    ['a text', 'locals {\n  a = "terraform { backend \\"s3\\" {} }"\n}'],
+    ['a string', 'locals {\n  a = "terraform { backend \\"s3\\" {} }"\n}'],
     ['an attribute', 'terraform {\n  required_version = "1.0"\n  backend = {}\n}'],
     ['a resource', 'resource "backend" "terraform" {\n  backend {\n  }\n  cloud {}\n}'],
     ['a block inside a block', 'module "x" {\n  terraform {\n    backend "s3" {}\n  }\n}'],
     ['a map', 'locals {\n  terraform = {\n    backend = { s3 = {} }\n  }\n}'],
     [
-      'a provider of that name',
+      'a provider with that name',
       'terraform {\n  required_providers {\n    cloud = { source = "x/cloud" }\n  }\n}',
     ],
-    ['a block header over two lines, which engines refuse', 'terraform\n{\n  backend "s3" {}\n}'],
+    ['a block header that spans two lines, which engines reject', 'terraform\n{\n  backend "s3" {}\n}'],
   ])('%s', (_, text) => {
     expect(scan(text)).toBeUndefined();
   });
 
   it.each([
     [
-      'a provider of that name',
+      'a provider with that name',
       '{"terraform": {"required_providers": {"backend": {"source": "x/backend"}}}}',
     ],
     ['nothing', '{"terraform": {"backend": null}}'],
-    ['a text', '{"locals": {"a": "{\\"terraform\\": {\\"backend\\": {}}}"}}'],
-    ['no JSON, which is the engine to say', '{"terraform": '],
+    ['a string', '{"locals": {"a": "{\\"terraform\\": {\\"backend\\": {}}}"}}'],
+    ['invalid JSON, which the engine reports', '{"terraform": '],
   ])('in JSON: %s', (_, text) => {
     expect(scan(text, 'main.tf.json')).toBeUndefined();
   });
 
-  it.each(['.main.tf', 'main.tf~', '#main.tf#', 'main.tf.bak', 'README.md'])('a file %s', (name) => {
+  it.each(['.main.tf', 'main.tf~', '#main.tf#', 'main.tf.bak', 'README.md'])('an ignored file: %s', (name) => {
     expect(isConfigFile(name)).toBe(false);
     expect(scan('terraform {\n  cloud {}\n}', name)).toBeUndefined();
   });
 });
 
-it('brackets that are nested too deep to be followed are refused [T5.3]', () => {
+it('rejects brackets that are nested too deeply to check [T5.3]', () => {
   expect(scan(`locals {\n  a = ${'['.repeat(600)}\n}`)).toEqual({
     reason: 'InvalidConfiguration',
     message: "main.tf: brackets are nested too deeply to be checked",
   });
 });
 
-it('a large file is looked through in time', () => {
+it('scans a large file within the timeout', () => {
   const text = 'resource "x" "y" {\n  a = "${b}" # {\n}\n'.repeat(20_000);
   expect(scan(`${text}terraform {\n cloud {}\n}`)?.message).toContain('line 60002');
 });

@@ -14,7 +14,7 @@ const found = [
   engine('terraform', '1.11.4', '/second'),
 ];
 
-describe('the engine of a workspace [T2.4]', () => {
+describe('engine selection for a workspace [T2.4]', () => {
   it.each([
     ['terraform', 'latest', '/terraform-1.11.4'],
     ['terraform', '1.9.8', '/terraform-1.9.8'],
@@ -24,7 +24,7 @@ describe('the engine of a workspace [T2.4]', () => {
     expect(chooseEngine(found, { name, version })).toMatchObject({ engine: { path } });
   });
 
-  it('is not found where none fits, and then it is said what there is', () => {
+  it('fails if no engine matches, and lists the available engines', () => {
     expect(chooseEngine(found.slice(0, 1), { name: 'terraform', version: '1.9' })).toEqual({
       reason: 'EngineNotFound',
       message:
@@ -39,7 +39,7 @@ describe('the engine of a workspace [T2.4]', () => {
   });
 });
 
-it('versions are in order', () => {
+it('sorts engine versions', () => {
   const inOrder = ['0.15.5', '1.0.0', '1.2.0-alpha', '1.2.0-rc2', '1.2.0-rc10', '1.2.0', '1.10.0'];
   expect([...inOrder].reverse().sort(compareEngineVersions)).toEqual(inOrder);
 });

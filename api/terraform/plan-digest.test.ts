@@ -15,7 +15,7 @@ const parts: PlanDigestParts = {
   isDestroy: false,
 };
 
-it('the digest of a plan is that of the canonical JSON of its parts [T6.3]', () => {
+it('the plan digest is the hash of the canonical JSON of its parts [T6.3]', () => {
   expect(planDigest(parts)).toBe('3337409e2d5da9ac10c5861d2921f2e431371562ba06e1dd84fe0bec2181be40');
 });
 
@@ -33,10 +33,10 @@ it.each([
   { targets: [] },
   { replace: ['t.a'] },
   { isDestroy: true },
-] satisfies Partial<PlanDigestParts>[])('another %o is another plan [T6.3]', (change) => {
+] satisfies Partial<PlanDigestParts>[])('changing %o changes the plan digest [T6.3]', (change) => {
   expect(planDigest({ ...parts, ...change })).not.toBe(planDigest(parts));
 });
 
-it('what is not one of the parts does not change it', () => {
+it('unknown properties do not change the plan digest', () => {
   expect(planDigest({ ...parts, comment: 'x' } as PlanDigestParts)).toBe(planDigest(parts));
 });

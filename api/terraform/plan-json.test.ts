@@ -16,8 +16,8 @@ const change = (address: string, ...actions: string[]): object => ({
   change: { actions, before: { address: 'not this one' }, after: { actions: ['create'] } },
 });
 
-describe('the JSON of a plan [T4.4, T6.1]', () => {
-  it('gives counts, in which a replacement is one to add and one to destroy, and rows of what changes [T4.4] [T6.1]', () => {
+describe('the plan JSON reader [T4.4, T6.1]', () => {
+  it('lists and counts changes, with a replacement as one add and one destroy [T4.4] [T6.1]', () => {
     const reading = read({
       format_version: '1.2',
       resource_changes: [
@@ -53,7 +53,7 @@ describe('the JSON of a plan [T4.4, T6.1]', () => {
     });
   });
 
-  it('reads the same however it is cut, and whatever comes first in an object', () => {
+  it('returns the same result regardless of chunk size and key order', () => {
     const plan =
       '{"resource_changes":[{"change":{"actions":["create"]},"address":"t[\\"\\u00e9\\"].a","mode":"managed"}],"format_version":"1.0"}';
     const whole = read(plan);
@@ -61,7 +61,7 @@ describe('the JSON of a plan [T4.4, T6.1]', () => {
     for (let size = 1; size < 7; size += 1) expect(read(plan, size)).toEqual(whole);
   });
 
-  it('keeps 200 rows and counts all [T1.6]', () => {
+  it('keeps 200 rows but counts all changes [T1.6]', () => {
     const many = Array.from({ length: 300 }, (_, i) => change(`t.r${i}`, 'create'));
     const reading = read({ format_version: '1.2', resource_changes: many });
     if (!('plan' in reading)) throw new Error(reading.message);
@@ -72,11 +72,11 @@ describe('the JSON of a plan [T4.4, T6.1]', () => {
 
   it.each([
     ['a later major version', { format_version: '2.0', resource_changes: [] }, 'its format_version is "2.0"'],
-    ['an earlier one', { format_version: '0.2' }, 'its format_version is "0.2"'],
-    ['no version', {}, 'its format_version is not said'],
-    ['half of one', '{"format_version":"1.2"', 'it is no JSON: it breaks off'],
-    ['nothing', '', 'it is no JSON: it is empty'],
-  ])('is refused where it is %s [T6.1]', (_, plan, message) => {
+    ['an earlier major version', { format_version: '0.2' }, 'its format_version is "0.2"'],
+    ['no version', {}, 'its format_version is missing'],
+    ['truncated JSON', '{"format_version":"1.2"', 'it is not valid JSON: it is truncated'],
+    ['nothing', '', 'it is not valid JSON: it is empty'],
+  ])('rejects %s [T6.1]', (_, plan, message) => {
     expect(read(plan)).toEqual({ reason: 'UnknownPlanFormat', message: expect.stringContaining(message) });
   });
 });

@@ -3,7 +3,7 @@ import { readIacRequest } from './requests.js';
 
 const DIGEST = 'a1b2c3d4e5f6';
 
-describe('a request is read from its annotation [T1.8]', () => {
+describe('parses a request from its annotation [T1.8]', () => {
   it.each([
     ['approve', DIGEST, { verb: 'approve', digest: DIGEST, acknowledged: [] }],
     [
@@ -41,12 +41,12 @@ describe('a request is read from its annotation [T1.8]', () => {
     ['trigger', 'app=maybe'],
     ['cancel', 'yes'],
     ['kill', ' '],
-  ])('a bad one is refused with what is allowed: %s: %j', (verb, text) => {
+  ])('rejects an invalid request and shows the expected form: %s: %j', (verb, text) => {
     const read = readIacRequest(verb, text);
-    expect(read).toMatchObject({ kind: 'bad', message: expect.stringContaining('allowed is') as string });
+    expect(read).toMatchObject({ kind: 'bad', message: expect.stringContaining('; expected ') as string });
   });
 
-  it('nothing else can be asked for', () => {
+  it('rejects an unknown verb', () => {
     expect(readIacRequest('admission', 'x')).toMatchObject({ kind: 'bad' });
   });
 });

@@ -27,8 +27,8 @@ function read(text: string, chunk = 1 << 20): StateReading {
   return reader.end();
 }
 
-describe('a whole state', () => {
-  it('is told by version, serial and lineage, wherever they stand [T8.4]', () => {
+describe('the state reader', () => {
+  it('finds the top-level version, serial and lineage in any order [T8.4]', () => {
     const text =
       '{"serial":7,"resources":[{"serial":1,"lineage":"x","version":9}],"lineage":"l","version":4}';
     expect(read(text)).toMatchObject({
@@ -37,7 +37,7 @@ describe('a whole state', () => {
     });
   });
 
-  it('is told where its serial and its outputs stand, so that neither is written anew [T8.5]', () => {
+  it('returns the offsets of the serial and the outputs, so that neither is reserialized [T8.5]', () => {
     const text = state({ outputs: { big: { value: 1 } } }).replace('"value":1', '"value":9007199254740993');
     const found = read(text);
     if (found.kind !== 'whole') throw new Error(found.problem);
@@ -47,29 +47,29 @@ describe('a whole state', () => {
 
   it.each([
     ['nothing', '', 'it is empty'],
-    ['no version', '{"serial":1,"lineage":"l"}', 'its version is not said, not 4'],
+    ['a missing version', '{"serial":1,"lineage":"l"}', 'its version is missing, not 4'],
     ['an older version', state({ version: 3 }), 'its version is 3, not 4'],
-    ['a version as text', state({ version: '4' }), 'its version is "4", not 4'],
-    ['no lineage', state({ lineage: '' }), 'it has no lineage'],
-    ['a serial below 0', state({ serial: -1 }), "its serial is not an integer from 0 to 2^53 - 1"],
+    ['a version that is a string', state({ version: '4' }), 'its version is "4", not 4'],
+    ['a missing lineage', state({ lineage: '' }), 'it has no lineage'],
+    ['a negative serial', state({ serial: -1 }), "its serial is not an integer from 0 to 2^53 - 1"],
     [
-      'a serial that cannot be counted',
+      'a serial that is not a safe integer',
       state().replace(':3', ':9007199254740993'),
       "its serial is not an integer from 0 to 2^53 - 1",
     ],
     ['two serials', `${state().slice(0, -1)},"serial":9}`, 'it has two values of serial'],
     [
-      'an encrypted form',
+      'an encrypted state',
       '{"serial":1,"lineage":"l","encrypted_data":"x","encryption_version":"v0"}',
-      'its version is not said, not 4',
+      'its version is missing, not 4',
     ],
-    ['more after its end', `${state()}}`, 'there is more after its end at byte'],
-    ['a list', '[1]', 'its version is not said, not 4'],
-  ])('is not %s [T8.4]', (_, text, problem) => {
+    ['trailing data', `${state()}}`, 'unexpected data after the end at byte'],
+    ['a list', '[1]', 'its version is missing, not 4'],
+  ])('rejects %s [T8.4]', (_, text, problem) => {
     expect(read(text)).toMatchObject({ kind: 'notWhole', problem: expect.stringContaining(problem) });
   });
 
-  it('is not any part of one, however it is read [T8.4]', () => {
+  it('rejects a state that is truncated at any byte [T8.4]', () => {
     const text = state({
       resources: [
         { type: 'a', instances: [{ attributes: { s: 'é"\\n\u2028', n: -1.5e3, t: true, z: null } }] },
@@ -84,7 +84,7 @@ describe('a whole state', () => {
     }
   });
 
-  it('does not depend on how it is cut into chunks', () => {
+  it('returns the same result regardless of chunk size', () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.integer({ min: 1, max: 9 }), fc.nat(3), (value, chunk, indent) => {
         const text = JSON.stringify({ version: 4, lineage: 'l', x: value, serial: 1 }, undefined, indent);
@@ -95,7 +95,7 @@ describe('a whole state', () => {
   });
 });
 
-it('bytes that JSON.parse refuses are no state, and those that it takes are read', () => {
+it('the state reader accepts the same syntax as JSON.parse', () => {
   const pieces = [
     '{',
     '}',
@@ -133,7 +133,7 @@ it('bytes that JSON.parse refuses are no state, and those that it takes are read
   );
 });
 
-it('knows its objects, whatever their keys look like', () => {
+it('the state reader reports resource instances with any kind of key', () => {
   const found: StateInstance[] = [];
   const reader = createStateReader((instance) => found.push(instance));
   const odd = 'a "b" / ${c} [0]';
@@ -170,19 +170,19 @@ it('knows its objects, whatever their keys look like', () => {
   ]);
 });
 
-describe('a state may take the place of a stored one', () => {
+describe('replacing the stored state', () => {
   it.each([
-    ['where none is stored', { lineage: 'a', serial: 0 }, undefined, undefined],
-    ['with the same serial', { lineage: 'a', serial: 3 }, { lineage: 'a', serial: 3 }, undefined],
-    ['with a higher serial', { lineage: 'a', serial: 4 }, { lineage: 'a', serial: 3 }, undefined],
+    ['is allowed if none is stored', { lineage: 'a', serial: 0 }, undefined, undefined],
+    ['is allowed with the same serial', { lineage: 'a', serial: 3 }, { lineage: 'a', serial: 3 }, undefined],
+    ['is allowed with a higher serial', { lineage: 'a', serial: 4 }, { lineage: 'a', serial: 3 }, undefined],
     [
-      'not with a lower serial',
+      'is rejected with a lower serial',
       { lineage: 'a', serial: 2 },
       { lineage: 'a', serial: 3 },
-      /serial 2; the stored one has 3/,
+      /serial 2; the stored one already has 3/,
     ],
     [
-      'not with another lineage',
+      'is rejected with a different lineage',
       { lineage: 'b', serial: 9 },
       { lineage: 'a', serial: 3 },
       /lineage b; the stored one has a/,

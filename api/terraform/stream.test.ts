@@ -22,8 +22,8 @@ const hook = (type: string, addr: string, action: string, more: object = {}): st
     },
   });
 
-describe('a line of an engine', () => {
-  it('tells what moves by its hook, whatever the key looks like [T4.4]', () => {
+describe('the parser for engine output', () => {
+  it('reads a resource change from its hook, with any kind of key [T4.4]', () => {
     const addr = 'module.a["x y"].t.n["a/b: c (d) \\"e\\""]';
     const line = JSON.stringify({
       type: 'apply_complete',
@@ -52,14 +52,14 @@ describe('a line of an engine', () => {
     ['a provisioner', hook('provision_start', 't.x', 'create')],
     ['progress', hook('apply_progress', 't.x', 'create')],
     ['text', 'Terraform has been successfully initialized! "type":"apply_start"'],
-    ['half a line', hook('apply_start', 't.x', 'create').slice(0, -5)],
+    ['a truncated line', hook('apply_start', 't.x', 'create').slice(0, -5)],
     ['a hook without a resource', '{"type":"apply_start","hook":{}}'],
     ['nothing', ''],
-  ])('says nothing of resources where it is %s [T4.4]', (_, line) => {
+  ])('reports no resource change for %s [T4.4]', (_, line) => {
     expect(readStreamLine(line, String)).toBeUndefined();
   });
 
-  it('tells what is wrong, and where', () => {
+  it('reads a diagnostic and its location', () => {
     const line = JSON.stringify({
       type: 'diagnostic',
       diagnostic: {
@@ -90,7 +90,7 @@ function known(...keys: string[]) {
   return found;
 }
 
-describe('what is in doubt after an apply [T8.9]', () => {
+describe('the changes in doubt after an apply [T8.9]', () => {
   const after = (lines: string[], before: string[], state: string[], deposed: string[] = []) => {
     const progress = followEngine(String);
     for (const line of lines) progress.line(line);
@@ -105,19 +105,19 @@ describe('what is in doubt after an apply [T8.9]', () => {
     hook('apply_complete', addr, action),
   ];
 
-  it('is what was begun and has no end', () => {
+  it('include a change that started but did not finish', () => {
     expect(after([hook('apply_start', 't.a', 'create'), ...done('t.b', 'create')], [], ['b'])).toEqual([
       'create t.a noEnd',
     ]);
   });
 
-  it('is what was created and is not in the state', () => {
+  it('include a created resource that is not in the state', () => {
     expect(after([...done('t.a', 'create'), ...done('t.b', 'create')], [], ['b'])).toEqual([
       'create t.a notInState',
     ]);
   });
 
-  it('is what was deleted and is still in the state', () => {
+  it('include a deleted resource that is still in the state', () => {
     expect(after([...done('t.a', 'delete'), ...done('t.b', 'delete')], ['a', 'b'], ['a'])).toEqual([
       'delete t.a stillInState',
     ]);
@@ -125,27 +125,27 @@ describe('what is in doubt after an apply [T8.9]', () => {
 
   it.each([
     [
-      'what failed',
+      'a failed change',
       [hook('apply_start', 't.a', 'create'), hook('apply_errored', 't.a', 'create')],
       [],
       [],
       [],
     ],
-    ['what was replaced', [...done('t.a', 'delete'), ...done('t.a', 'create')], ['a'], ['a'], []],
+    ['a replacement', [...done('t.a', 'delete'), ...done('t.a', 'create')], ['a'], ['a'], []],
     [
-      'what was replaced the other way round',
+      'a create-before-destroy replacement',
       [...done('t.a', 'create'), ...done('t.a', 'delete')],
       ['a'],
       ['a'],
       [],
     ],
-    ['a deposed object whose successor stays', done('t.a', 'delete'), ['a'], ['a'], ['a']],
+    ['a deposed object whose successor remains', done('t.a', 'delete'), ['a'], ['a'], ['a']],
     ['an update', done('t.a', 'update'), ['a'], ['a'], []],
-  ])('is not %s', (_, lines, before, state, deposed) => {
+  ])('do not include %s', (_, lines, before, state, deposed) => {
     expect(after(lines, before, state, deposed)).toEqual([]);
   });
 
-  it('names the id that the engine told', () => {
+  it('include the ID that the engine reported', () => {
     const progress = followEngine(String);
     progress.line(hook('apply_start', 't.a', 'delete', { id_value: 'i-1' }));
     expect(progress.inDoubt(known('a'), known('a'), { hasExited: true })).toEqual([
@@ -154,7 +154,7 @@ describe('what is in doubt after an apply [T8.9]', () => {
   });
 });
 
-it('diagnostics are errors first, and not without end', () => {
+it('diagnostics are limited in number, with errors first', () => {
   const progress = followEngine(String);
   const say = (severity: string, summary: string): void =>
     void progress.line(JSON.stringify({ type: 'diagnostic', diagnostic: { severity, summary } }));

@@ -11,7 +11,7 @@ const variable = (over: Partial<Variable>): Variable => ({
   ...over,
 });
 
-describe('names of environment variables [T5.4]', () => {
+describe('environment variable names [T5.4]', () => {
   it.each([
     ...['PATH', 'HOME', 'TMPDIR', 'LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'TF_IN_AUTOMATION', 'TF_INPUT'],
     ...[
@@ -24,41 +24,41 @@ describe('names of environment variables [T5.4]', () => {
     ],
     ...['TF_LOG', 'TF_LOG_PATH', 'TF_ENCRYPTION', 'TF_REATTACH_PROVIDERS', 'TF_STATE_PERSIST_INTERVAL'],
     ...['LD_PRELOAD', 'DYLD_INSERT_LIBRARIES', 'NODE_OPTIONS', 'node_options'],
-  ])('%s is refused, with all that are', (key) => {
+  ])('rejects %s and lists the reserved names', (key) => {
     const refusal = refuseVariableName({ key, variableType: 'environment' });
     expect(refusal).toEqual({
       reason: 'InvalidVariable',
-      message: expect.stringContaining('refused are PATH'),
+      message: expect.stringContaining('the reserved names are PATH'),
     });
-    expect(refusal?.message).toContain(`environment variable ${key} is`);
+    expect(refusal?.message).toContain(`environment variable ${key} cannot be set`);
   });
 
   it.each(['AWS_REGION', 'TF_VAR_region', 'HTTPS_PROXY', '_x', 'PATHS'])('%s is allowed', (key) => {
     expect(refuseVariableName({ key, variableType: 'environment' })).toBeUndefined();
   });
 
-  it.each(['', '1A', 'A-B', 'A=B', 'A B', 'A\0', 'É'])('%j is no name', (key) => {
+  it.each(['', '1A', 'A-B', 'A=B', 'A B', 'A\0', 'É'])('%j is not a valid name', (key) => {
     expect(refuseVariableName({ key, variableType: 'environment' })?.message).toContain(
-      'does not begin with a digit',
+      'must not start with a digit',
     );
   });
 });
 
-describe('names of terraform variables', () => {
+describe('Terraform variable names', () => {
   it.each(['region', 'größe', 'a-b', '_x', 'PATH'])('%s is allowed', (key) => {
     expect(refuseVariableName({ key, variableType: 'terraform' })).toBeUndefined();
   });
 
-  it.each(['', '1a', 'a b', 'a=1\nb', 'count', 'for_each', 'version'])('%j is refused', (key) => {
+  it.each(['', '1a', 'a b', 'a=1\nb', 'count', 'for_each', 'version'])('%j is rejected', (key) => {
     expect(refuseVariableName({ key, variableType: 'terraform' })?.reason).toBe('InvalidVariable');
   });
 });
 
-it('texts are written so that they stay what they are', () => {
+it('escapes strings so that HCL reads them literally', () => {
   expect(hclText('a"b\\n${c}%{d}$${e}\n\u0007')).toBe('"a\\"b\\\\n$${c}%%{d}$$${e}\\n\\u0007"');
 });
 
-it('the files of variables have those of terraform alone, each expression by itself', () => {
+it('writes only Terraform variables to files, with one file per expression', () => {
   const files = variableFiles([
     variable({ key: 'a', value: '${x}' }),
     variable({ key: 'b', value: '[1,\n2]', valueFormat: 'hcl' }),
@@ -67,7 +67,7 @@ it('the files of variables have those of terraform alone, each expression by its
   expect(files).toEqual(['b = (\n[1,\n2]\n)\n', 'a = "$${x}"\n']);
 });
 
-it('secrets are the sensitive values, their lines, and the texts in expressions [T5.5]', () => {
+it('treats sensitive values, their lines and the strings in their expressions as secrets [T5.5]', () => {
   expect(
     secretTexts([
       variable({ value: 'open' }),

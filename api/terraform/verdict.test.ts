@@ -25,7 +25,7 @@ const facts = { lineage: 'l', serial: 3, engineVersion: '1.11.4', bytes: 9 };
 const whole = { kind: 'whole', digest: 'd', facts } as const;
 const error = (summary: string) => ({ severity: 'error', summary, file: 'main.tf', line: 2 }) as const;
 
-describe('an apply is judged by what was found [T8.7]', () => {
+describe('the verdict of an apply follows from its result [T8.7]', () => {
   it.each([
     ['exit 0', { state: whole }, { phase: 'applied' }],
     ['exit 0 of an empty plan, without a state', { state: { kind: 'none' } }, { phase: 'applied' }],
@@ -45,7 +45,7 @@ describe('an apply is judged by what was found [T8.7]', () => {
       { phase: 'failed', reason: 'StalePlan', hasNoEffect: true },
     ],
     [
-      'exit 1, of another state',
+      'exit 1, planned against a different state',
       { end: exited(1), diagnostics: [error('Saved plan does not match the given state')] },
       { phase: 'failed', reason: 'StalePlan', hasNoEffect: true },
     ],
@@ -60,13 +60,13 @@ describe('an apply is judged by what was found [T8.7]', () => {
       { phase: 'failed', reason: 'ApplyTimeout' },
     ],
     [
-      'exit 1, interrupted from outside',
+      'exit 1, interrupted externally',
       { end: exited(1), interrupted: by('outside') },
       { phase: 'failed', reason: 'Interrupted' },
     ],
-    ['exit 0 in spite of an interrupt', { interrupted: by('request'), state: whole }, { phase: 'applied' }],
+    ['exit 0 despite an interrupt', { interrupted: by('request'), state: whole }, { phase: 'applied' }],
     [
-      'exit 0 with a state that is not whole',
+      'exit 0 with an incomplete state',
       { state: { kind: 'torn', problem: 'it is empty' } },
       {
         phase: 'apply_unknown',
@@ -75,7 +75,7 @@ describe('an apply is judged by what was found [T8.7]', () => {
       },
     ],
     [
-      'exit 1 with a state that lacks what was created',
+      'exit 1 with a created resource missing from the state',
       { end: exited(1), inDoubt: [{ address: 't.a', action: 'create', why: 'notInState' }], inDoubtCount: 1 },
       { phase: 'apply_unknown', reason: 'StateIncomplete', message: expect.stringContaining('create t.a') },
     ],
@@ -84,29 +84,29 @@ describe('an apply is judged by what was found [T8.7]', () => {
       { end: killed(true), interrupted: by('request') },
       { phase: 'apply_unknown', reason: 'EngineKilled' },
     ],
-    ['a crash of the engine', { end: exited(11) }, { phase: 'apply_unknown', reason: 'EngineKilled' }],
+    ['an engine crash', { end: exited(11) }, { phase: 'apply_unknown', reason: 'EngineKilled' }],
     [
-      'no runner, spawning there',
+      'runner lost, with a spawning marker',
       { end: { kind: 'runnerLost', spawning: true } },
       { phase: 'apply_unknown', reason: 'RunnerLost' },
     ],
     [
-      'no runner, folder out of sight',
+      'runner lost, directory not accessible',
       { end: { kind: 'runnerLost', spawning: 'unseen' } },
       { phase: 'apply_unknown', reason: 'RunnerLost' },
     ],
     [
-      'no runner, no spawning',
+      'runner lost, without a spawning marker',
       { end: { kind: 'runnerLost', spawning: false } },
       { phase: 'failed', reason: 'NotStarted', hasNoEffect: true },
     ],
     [
-      'refused before it began',
+      'rejected before it started',
       { end: { kind: 'refused', reason: 'StaleState', message: 'm' } },
       { phase: 'failed', reason: 'StaleState', message: 'm', hasNoEffect: true },
     ],
     [
-      'cancelled before it began',
+      'canceled before it started',
       { end: { kind: 'refused', reason: 'Cancelled', message: 'm' }, interrupted: by('revoked') },
       { phase: 'cancelled', hasNoEffect: true },
     ],
@@ -114,14 +114,14 @@ describe('an apply is judged by what was found [T8.7]', () => {
     expect(judgeApply(result(found))).toMatchObject(verdict);
   });
 
-  it('of several rows the worse one counts', () => {
+  it('the worst of several matching cases wins', () => {
     const found = { state: { kind: 'torn', problem: 'x' }, interrupted: by('request') } as const;
     expect(judgeApply(result({ ...found, end: exited(1) }))).toMatchObject({ reason: 'StateIncomplete' });
     expect(judgeApply(result({ ...found, end: killed(false) }))).toMatchObject({ reason: 'EngineKilled' });
   });
 });
 
-describe('a plan is judged by the exit code alone [T6.1]', () => {
+describe('only the exit code decides whether a plan has changes [T6.1]', () => {
   const plan = {
     hasChanges: true,
     add: 0,
@@ -134,7 +134,7 @@ describe('a plan is judged by the exit code alone [T6.1]', () => {
     driftedCount: 0,
   };
   it.each([
-    ['exit 2 with outputs alone', { end: exited(2), plan }, { phase: 'planned', hasChanges: true }],
+    ['exit 2 with only output changes', { end: exited(2), plan }, { phase: 'planned', hasChanges: true }],
     [
       'exit 0',
       { end: exited(0), plan: { ...plan, hasChanges: false } },
@@ -146,33 +146,33 @@ describe('a plan is judged by the exit code alone [T6.1]', () => {
       { phase: 'failed', reason: 'PlanFailed', message: 'plan: main.tf:2: Boom' },
     ],
     [
-      'exit 1 of init',
+      'exit 1 from init',
       { end: exited(1), step: 'init' },
       { phase: 'failed', reason: 'InitFailed', message: 'init: exit code 1' },
     ],
     [
-      'over its time',
+      'timed out',
       { end: killed(true), interrupted: by('timeout') },
       { phase: 'failed', reason: 'PlanTimeout' },
     ],
     ['cancelled', { end: exited(1), interrupted: by('request') }, { phase: 'cancelled' }],
-    ['cancelled, though it was made', { end: exited(2), interrupted: by('request') }, { phase: 'cancelled' }],
+    ['canceled, although it completed', { end: exited(2), interrupted: by('request') }, { phase: 'cancelled' }],
     [
-      'interrupted from outside',
+      'interrupted externally',
       { end: exited(1), interrupted: by('outside') },
       { phase: 'failed', reason: 'Interrupted' },
     ],
     [
-      'killed by somebody',
+      'killed externally',
       { end: killed(false) },
-      { phase: 'failed', reason: 'PlanFailed', message: 'plan: it was ended by SIGKILL' },
+      { phase: 'failed', reason: 'PlanFailed', message: 'plan: terminated by SIGKILL' },
     ],
     [
       'refused',
       { end: { kind: 'refused', reason: 'BackendConflict', message: 'm' } },
       { phase: 'failed', reason: 'BackendConflict' },
     ],
-    ['without its runner', { end: { kind: 'runnerLost', spawning: false } }, { phase: 'lost' }],
+    ['runner lost', { end: { kind: 'runnerLost', spawning: false } }, { phase: 'lost' }],
   ] as [string, Partial<OperationResult>, object][])('%s', (_, found, verdict) => {
     expect(judgePlan(result({ kind: 'plan', step: 'planning', ...found }))).toMatchObject(verdict);
   });

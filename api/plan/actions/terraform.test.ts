@@ -12,8 +12,8 @@ const variable = (
   one: Partial<NonNullable<TerraformAction['variables']>[number]>,
 ): NonNullable<TerraformAction['variables']> => [{ key: 'site', ...one }];
 
-describe('an action of type Terraform', () => {
-  it('is good as the example has it, with placeholders wherever there is a text [T14.1]', () => {
+describe('a Terraform action', () => {
+  it('accepts the example, with placeholders in its string fields [T14.1]', () => {
     const block: Partial<TerraformAction> = {
       workspaceRef: { name: '{{ .params.which }}' },
       targets: ['module.site["a b"]', '{{ .params.target }}'],
@@ -29,9 +29,9 @@ describe('an action of type Terraform', () => {
   });
 
   it.each<[string, Partial<TerraformAction>, string]>([
-    ['a bad name', { workspaceRef: { name: 'Site_1' } }, 'error tf.workspaceRef.name: '],
+    ['an invalid name', { workspaceRef: { name: 'Site_1' } }, 'error tf.workspaceRef.name: '],
     [
-      'a target that is an option',
+      'a target that is a command-line option',
       { targets: ['-destroy'] },
       'error tf.targets[0]: is "-destroy"; must be the address',
     ],
@@ -47,37 +47,37 @@ describe('an action of type Terraform', () => {
       "error tf.variables[0].valueFrom: has 0 sources; set exactly one of secretKeyRef and configMapKeyRef",
     ],
     [
-      'an expression in the environment',
+      'an HCL expression in an environment variable',
       { variables: variable({ value: '1', variableType: 'environment', valueFormat: 'hcl' }) },
-      'error tf.variables[0].valueFormat: is "hcl"; allowed',
+      'error tf.variables[0].valueFormat: is "hcl"; must be string',
     ],
     [
-      'a variable of the engine itself',
+      'a reserved engine variable',
       { variables: variable({ key: 'TF_LOG', value: '1', variableType: 'environment' }) },
       'error tf.variables[0].key: is "TF_LOG"',
     ],
     [
-      'one variable twice',
+      'a duplicate variable',
       { variables: [...variable({ value: 'a' }), ...variable({ value: 'b' })] },
-      'error tf.variables[1].key: is "site", as',
+      'error tf.variables[1].key: is "site", which duplicates',
     ],
     [
-      'the undo of what takes down',
+      'undo on a destroy',
       { isDestroy: true, undo: 'Destroy' },
-      'error tf.undo: is "Destroy", and the action takes everything down itself (isDestroy); allowed is None',
+      'error tf.undo: is "Destroy", but the action itself destroys (isDestroy); must be None',
     ],
     [
-      'the undo of what only plans',
+      'undo on a plan-only run',
       { runType: 'plan_only', undo: 'Destroy' },
       'warning tf.undo: has no effect: a run of type plan_only changes nothing',
     ],
-  ])('%s is told with path, value and what is allowed [T14.1]', (_, block, message) => {
+  ])('reports %s with the path, the value and the allowed values [T14.1]', (_, block, message) => {
     const problems = found(block);
     expect(problems).toHaveLength(1);
     expect(problems[0]).toContain(message);
   });
 
-  it('is never repeated, and has no limit of time unless one is written [T14.1]', () => {
+  it('is never retried, and has no timeout unless one is set [T14.1]', () => {
     const step = { totalTimeout: '1h', retryPolicy: { limit: 3 } };
     expect(found({}, step).map((text) => text.split(': ', 1)[0])).toEqual([
       'warning spec.actions[0].totalTimeout',
@@ -88,7 +88,7 @@ describe('an action of type Terraform', () => {
     expect(terraform.step(block, { timeout: '2h' })).toEqual({ kind: 'terraform', timeoutMs: 7_200_000 });
   });
 
-  it('that only plans leaves nothing to undo, and a sensitive value stays out of histories [T14.1] [T14.3]', () => {
+  it('has nothing to undo if it only plans, and keeps sensitive values out of histories [T14.1] [T14.3]', () => {
     const block = { workspaceRef: { name: 'site' } };
     expect(terraform.changesNothing({ ...block, runType: 'plan_only' })).toBe(true);
     expect(terraform.changesNothing(block)).toBe(false);

@@ -11,7 +11,7 @@ const files = (more: Record<string, string>): Partial<WorkspaceSpec> => ({
   configuration: { files: { ...FILES, ...more } },
 });
 
-it('nothing is wrong with a usual workspace', () => {
+it('accepts a typical workspace', () => {
   const usual = spec({
     variables: [
       { key: 'size', value: '1' },
@@ -23,7 +23,7 @@ it('nothing is wrong with a usual workspace', () => {
   expect(workspaceProblems(usual)).toEqual([]);
 });
 
-describe('what a definition lets through is refused with path, value and what is allowed [T1.2] [T5.3] [T5.4]', () => {
+describe('rejects specs that the CRD accepts, with the path, the value and the allowed values [T1.2] [T5.3] [T5.4]', () => {
   it.each<[string, Partial<WorkspaceSpec>, string, RegExp]>([
     ['no files', { configuration: { files: {} } }, 'spec.configuration.files', /is empty/],
     [
@@ -51,26 +51,26 @@ describe('what a definition lets through is refused with path, value and what is
       /encryption/,
     ],
     [
-      'a file outside',
+      'a file outside the configuration',
       files({ '../a.tf': '' }),
       'spec.configuration.files',
-      /"\.\.\/a\.tf"; a name is a relative path/,
+      /"\.\.\/a\.tf"; use a relative path/,
     ],
-    ['an absolute file', files({ '/etc/a.tf': '' }), 'spec.configuration.files', /relative path/],
+    ['an absolute file path', files({ '/etc/a.tf': '' }), 'spec.configuration.files', /relative path/],
     [
       'large files',
       files({ 'a.tf': '#'.repeat(200_000), 'b.tf': '#'.repeat(100_000) }),
       'spec.configuration.files',
-      /allowed are 262144/,
+      /the limit is 262144/,
     ],
     [
-      'a refused variable',
+      'a reserved variable',
       { variables: [{ key: 'LD_PRELOAD', value: 'x', variableType: 'environment' }] },
       'spec.variables[0].key',
-      /"LD_PRELOAD".*refused are/,
+      /"LD_PRELOAD".*the reserved names are/,
     ],
     [
-      'a variable that is there twice',
+      'a duplicate variable',
       {
         variables: [
           { key: 'a', value: '1' },
@@ -78,18 +78,18 @@ describe('what a definition lets through is refused with path, value and what is
         ],
       },
       'spec.variables[1].key',
-      /allowed is one/,
+      /must be unique/,
     ],
-    ['no time for a plan', { planTimeout: '0s' }, 'spec.planTimeout', /"0s"; must be more than 0s/],
-    ['a long wait', { lockTimeout: '25h' }, 'spec.lockTimeout', /at most 24h/],
+    ['a zero plan timeout', { planTimeout: '0s' }, 'spec.planTimeout', /"0s"; must be more than 0s/],
+    ['a lock timeout that is too long', { lockTimeout: '25h' }, 'spec.lockTimeout', /at most 24h/],
     [
-      'an unknown zone',
+      'an unknown time zone',
       { driftCheckTimeZone: 'Europe/Atlantis' },
       'spec.driftCheckTimeZone',
-      /"Europe\/Atlantis"; must be a time zone/,
+      /"Europe\/Atlantis"; must be a known time zone/,
     ],
     [
-      'a task twice',
+      'a duplicate task',
       {
         runTasks: [
           { name: 'cost', stages: ['pre_plan'] },
@@ -105,13 +105,13 @@ describe('what a definition lets through is refused with path, value and what is
     ]);
   });
 
-  it('a module may have what the root may not, and the root is the folder that is worked in', () => {
+  it('a backend only in the root module, which is the working directory', () => {
     const backend = 'terraform {\n backend "s3" {}\n}';
     expect(workspaceProblems(spec(files({ 'modules/net/b.tf': backend })))).toEqual([]);
     expect(workspaceProblems(spec({ ...files({ 'live/b.tf': backend }), workdir: 'live' }))).toHaveLength(1);
   });
 
-  it('a run of its own configuration', () => {
+  it('a run with its own configuration or variables', () => {
     const bad = {
       workspaceRef: { name: 'app' },
       configuration: { files: { 'b.tf': 'terraform {\n cloud {}\n}' } },

@@ -10,8 +10,8 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-describe('a configuration in a folder', () => {
-  it('is its text files by path, without states and what is hidden', async () => {
+describe('reading a configuration from a directory', () => {
+  it('returns its text files by path, without state files or hidden files', async () => {
     await mkdir(join(folder, 'modules', 'a'), { recursive: true });
     await mkdir(join(folder, '.terraform'));
     await writeFile(join(folder, 'main.tf'), 'a');
@@ -23,15 +23,15 @@ describe('a configuration in a folder', () => {
   });
 
   it.each([
-    ['holds none', 'notes.txt', 'x', /holds no configuration/],
-    ['is too much', 'main.tf', 'x'.repeat(256 * 1024 + 1), /more than 256 KiB/],
-    ['is no text', 'main.tf', Buffer.from([0xff, 0xfe]), /no text in UTF-8/],
-  ])('%s: it is refused', async (_, name, content, message) => {
+    ['has no configuration files', 'notes.txt', 'x', /contains no configuration/],
+    ['is too large', 'main.tf', 'x'.repeat(256 * 1024 + 1), /exceed 256 KiB/],
+    ['has a binary file', 'main.tf', Buffer.from([0xff, 0xfe]), /not valid UTF-8 text/],
+  ])('rejects a directory that %s', async (_, name, content, message) => {
     await writeFile(join(folder, name), content);
     await expect(readFolder(folder)).rejects.toThrow(message);
   });
 
-  it('that is not there is refused', async () => {
-    await expect(readFolder(join(folder, 'none'))).rejects.toThrow(/cannot be read/);
+  it('rejects a directory that does not exist', async () => {
+    await expect(readFolder(join(folder, 'none'))).rejects.toThrow(/cannot read/);
   });
 });

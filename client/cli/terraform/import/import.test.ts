@@ -94,13 +94,13 @@ const convert = (
     { namespace: 'iac', configurations: new Map(), ...options },
   );
 
-describe('saved answers', () => {
+describe('importing saved API responses', () => {
   const { objects, states, findings } = convert({ serviceAccount: 'infra' });
   const said = findings.map(({ effect, about, message }) => `${effect} ${about}: ${message}`);
   const specOf = (kind: string, name: string) =>
     objects.find((object) => object.kind === kind && object.metadata.name === name)?.spec;
 
-  it('become objects that their kinds take', () => {
+  it('produces objects that match their schemas', () => {
     expect(objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
       'Workspace network-prod',
       'Workspace app',
@@ -112,7 +112,7 @@ describe('saved answers', () => {
       expect(SCHEMAS[kind].strict().safeParse(spec).error).toBeUndefined();
   });
 
-  it('carry over what workspaces say, their variables, tasks, targets and data', () => {
+  it('converts workspace settings, variables, tasks, notification targets and remote data', () => {
     expect(specOf('Workspace', 'network-prod')).toMatchObject({
       executionMode: 'agent',
       agentPool: 'pool-7',
@@ -145,14 +145,14 @@ describe('saved answers', () => {
     expect(specOf('RunTrigger', 'network-prod-to-app')).toMatchObject({ enabled: false });
   });
 
-  it('apply nothing yet, since a plan without configuration and state would take everything down', () => {
+  it('makes workspaces plan-only, because a plan without configuration and state would destroy everything', () => {
     for (const name of ['network-prod', 'app']) {
       expect(specOf('Workspace', name)).toMatchObject({ planOnly: true });
       expect(specOf('Workspace', name)).not.toHaveProperty('autoApply');
     }
   });
 
-  it('give states byte by byte: no number is rounded', () => {
+  it('preserves states byte for byte, without rounding numbers', () => {
     expect(states).toHaveLength(1);
     expect(states[0]).toMatchObject({ workspace: 'network-prod', version: 3 });
     expect(states[0]?.bytes.toString()).toBe(`{"version":4, "lineage":"l","serial":3,"big":${LARGE}}`);
@@ -166,21 +166,21 @@ describe('saved answers', () => {
 
   it.each([
     /missing workspace network-prod: variable TOKEN is sensitive/,
-    /missing run task cost: no answer has its secret/,
-    /missing workspace network-prod: no answer has its configuration/,
+    /missing run task cost: its secret is not in the input files/,
+    /missing workspace network-prod: its configuration is not in the input files/,
     /missing workspace app: an image with the engine/,
-    /left workspace network-prod: it uses a run task that is in none/,
-    /left trigger in rest: it names a workspace that is in none/,
+    /left workspace network-prod: it uses a run task that is not in the input files/,
+    /left trigger in rest: it references a workspace that is not in the input files/,
     /left rest: 1 objects of other kinds/,
-    /note workspace network-prod: was called "Network Prod"/,
+    /note workspace network-prod: renamed from "Network Prod"/,
     /note workspace network-prod: was locked: freeze/,
-    /note workspace network-prod: applied by itself/,
-    /note workspace app: its version "~> 1\.5" is none that is exact/,
-  ])('list what cannot be carried over: %s', (line) => {
+    /note workspace network-prod: had auto-apply enabled/,
+    /note workspace app: its version "~> 1\.5" is not an exact version/,
+  ])('reports what cannot be converted: %s', (line) => {
     expect(said.some((each) => line.test(each))).toBe(true);
   });
 
-  it('take configurations and the image that are given', () => {
+  it('uses the given configurations and image', () => {
     const { objects: given } = convert({
       jobImage: 'runner:1',
       configurations: new Map([['app', { 'main.tf': 'x' }]]),
@@ -191,7 +191,7 @@ describe('saved answers', () => {
     });
   });
 
-  it('tell of a downloaded state whose workspace nobody says, of a list without contents, and of twins', () => {
+  it('reports a state without a workspace, a version list without content, and duplicate names', () => {
     const alone = '{"version":4,"lineage":"l","serial":1,"resources":[]}';
     const list = '[{"workspace_id":"ws-2","version":1,"lineage":"l","serial":1}]';
     const twins =
@@ -200,14 +200,14 @@ describe('saved answers', () => {
     expect(told.states).toEqual([]);
     expect(told.findings.map(({ message }) => message)).toEqual(
       expect.arrayContaining([
-        expect.stringContaining('it is not said of which workspace'),
-        expect.stringContaining('the answer has no content'),
-        expect.stringContaining('two of this name'),
+        expect.stringContaining('its workspace is unknown'),
+        expect.stringContaining('the response has no content'),
+        expect.stringContaining('two objects have this name'),
       ]),
     );
   });
 
-  it('that are none are told', () => {
+  it('returns undefined for a file that is not JSON', () => {
     expect(readAnswers({ file: 'x', bytes: Buffer.from('<html>') })).toBeUndefined();
   });
 });

@@ -6,7 +6,7 @@ import { createLogReader } from './log-reader.js';
 const style = createStyle({ color: false, unicode: true });
 const RUN = '11111111-2222-4333-8444-555555555555';
 
-describe('a line of an engine', () => {
+describe('formatting a line of engine output', () => {
   it.each([
     ['{"@message":"net_vpc.a: Creating...","type":"apply_start"}', 'net_vpc.a: Creating...'],
     ['{"@message":"Terraform 1.11.4","type":"version"}', undefined],
@@ -25,13 +25,13 @@ describe('a line of an engine', () => {
     'a\u0000b\u001b[2Jc',
     '{"@message":"a\\u0000b\\u001b[2Jc"}',
     '{"diagnostic":{"severity":"error","summary":"a\\u001b[2Jc"}}',
-  ])('writes nothing to the terminal but text: %j', (line) => {
-    // eslint-disable-next-line no-control-regex -- these are what must not get there
+  ])('writes no control characters to the terminal: %j', (line) => {
+    // eslint-disable-next-line no-control-regex -- the test checks for control characters
     expect(engineLine(line, style)).not.toMatch(/[\u0000-\u001f\u007f]/);
   });
 });
 
-/** A server whose log grows. */
+/** A fake server whose logs can grow. */
 function growing(logs: Record<string, string>) {
   const asked: string[] = [];
   return {
@@ -46,8 +46,8 @@ function growing(logs: Record<string, string>) {
   };
 }
 
-describe('the logs of a run', () => {
-  it('are read on from where they ended, in whole lines and whole characters', async () => {
+describe('the log reader for a run', () => {
+  it('resumes at the last offset and returns only complete lines and characters', async () => {
     const whole = Buffer.from('one\ntwö\nthree');
     const logs = { 'plan-1/log/out': whole.subarray(0, 7).toString('latin1'), 'plan-1/log/err': '' };
     const bytes = { end: 7 };
@@ -72,7 +72,7 @@ describe('the logs of a run', () => {
     expect(await read(true)).toEqual([]);
   });
 
-  it('are those of each plan and of the apply, also where a plan was lost', async () => {
+  it('returns the logs of every plan and of the apply, including a lost plan', async () => {
     const desk = growing({
       'plan-1/log/out': 'a\n',
       'plan-1/log/err': 'e\n',
