@@ -28,7 +28,7 @@ async function archive(entries: (Partial<Header> & { name: string; text?: string
   return path;
 }
 
-it('an archive is unpacked with its folders, links and programs', async () => {
+it('unpacks an archive with its directories, links and executables', async () => {
   const path = await archive([
     { name: 'modules/', type: 'directory' },
     { name: 'modules/main.tf', text: 'text' },
@@ -48,19 +48,19 @@ it('an archive is unpacked with its folders, links and programs', async () => {
 });
 
 it.each([
-  ['a name that leads out', [{ name: '../x', text: 'x' }], 'leads out of the archive'],
+  ['a path that escapes it', [{ name: '../x', text: 'x' }], 'escapes the archive with ".."'],
   ['a device', [{ name: 'x', type: 'character-device' as const }], 'is a device'],
   ['a pipe', [{ name: 'x', type: 'fifo' as const }], 'is a device, a pipe'],
-  ['a link outside', [{ name: 'x', type: 'symlink' as const, linkname: '../../etc' }], 'leads outside'],
+  ['a link that escapes it', [{ name: 'x', type: 'symlink' as const, linkname: '../../etc' }], 'escapes the archive or forms a loop'],
   [
-    'a file behind a link',
+    'a file under a link',
     [
       { name: 'x', type: 'symlink' as const, linkname: 'y' },
       { name: 'x/z', text: 'z' },
     ],
     'through the link',
   ],
-])('of one with %s nothing is written [T5.2]', async (_, entries, message) => {
+])('writes nothing from an archive with %s [T5.2]', async (_, entries, message) => {
   const path = await archive([{ name: 'main.tf', text: 'good' }, ...entries]);
   expect(await unpackArchive(path, into)).toEqual({
     reason: 'InvalidArchive',
@@ -71,12 +71,12 @@ it.each([
 
 it.each([
   ['text', 'no archive at all, but long enough to be read as one'.repeat(50)],
-  ['an archive that breaks off', undefined],
-])('%s is refused', async (_, text) => {
+  ['a truncated archive', undefined],
+])('rejects %s', async (_, text) => {
   const path = await archive([{ name: 'main.tf', text: 'x'.repeat(5000) }]);
   await writeFile(path, text ?? (await readFile(path)).subarray(0, 2000));
   expect(await unpackArchive(path, into)).toMatchObject({
     reason: 'InvalidArchive',
-    message: expect.stringContaining('is no tar file'),
+    message: expect.stringContaining('is not a valid tar file'),
   });
 });

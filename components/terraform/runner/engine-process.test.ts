@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** Runs a script that says `up` when it listens. */
+/** Runs a script as the engine. A script prints `up` once its signal handlers are installed. */
 const run = (script: string, over: Partial<EngineRun> = {}) =>
   runEngine({
     program: '/bin/sh',
@@ -35,19 +35,19 @@ async function up(): Promise<void> {
 const COUNTS =
   'n=0; trap "n=$((n+1)); echo got $n" INT; echo up; i=0; while [ $i -lt 40 ]; do sleep 0.02; i=$((i+1)); done; exit $n';
 
-describe('an engine', () => {
-  it('writes into files, appended, and ends with its code', async () => {
+describe('an engine process', () => {
+  it('appends its output to files and returns its exit code', async () => {
     expect(await run('echo one; echo two >&2; exit 3')).toEqual({ kind: 'exited', code: 3 });
     await run('echo three');
     expect(await said()).toBe('one\nthree\n');
     expect(await readFile(join(folder, 'err'), 'utf8')).toBe('two\n');
   });
 
-  it('that cannot be started is an error', async () => {
+  it('throws if it cannot be started', async () => {
     await expect(run('', { program: '/no/such/engine' })).rejects.toThrow(/ENOENT/);
   });
 
-  it('gets one SIGINT, however often it is interrupted [T7.7]', async () => {
+  it('receives only one SIGINT for repeated interrupts [T7.7]', async () => {
     const end = run(COUNTS);
     await up();
     for (let i = 0; i < 5; i += 1) interruption.interrupt({ by: 'outside', reason: String(i) });
@@ -55,14 +55,14 @@ describe('an engine', () => {
     expect(interruption.cause()).toMatchObject({ by: 'outside', reason: '0' });
   });
 
-  it('is interrupted although the note of it cannot be written', async () => {
+  it('is interrupted even if the interrupt cannot be recorded', async () => {
     const end = run(COUNTS, { beforeInterrupt: () => Promise.reject(new Error('disk full')) });
     await up();
     interruption.interrupt({ by: 'request' });
     expect(await end).toEqual({ kind: 'exited', code: 1 });
   });
 
-  it('is noted before its SIGINT', async () => {
+  it('receives SIGINT only after the interrupt is recorded', async () => {
     const seen: string[] = [];
     const end = run(COUNTS, {
       beforeInterrupt: async () => {
@@ -76,7 +76,7 @@ describe('an engine', () => {
     expect(seen).toEqual(['up\n']);
   });
 
-  it('is killed on its own after an interrupt, where that is wanted [T7.7]', async () => {
+  it('is killed automatically after an interrupt, if so configured [T7.7]', async () => {
     const began = Date.now();
     const end = run('trap "" INT; echo up; exec sleep 30', { isKilledBySelf: true });
     await up();
@@ -85,7 +85,7 @@ describe('an engine', () => {
     expect(Date.now() - began).toBeGreaterThanOrEqual(200);
   });
 
-  it('is not killed before the time after an interrupt is over, and never without one', async () => {
+  it('is not killed without an interrupt or before the grace period ends', async () => {
     const end = run('trap "" INT; echo up; exec sleep 0.6');
     await up();
     interruption.kill({ reason: 'asked' });
@@ -97,7 +97,7 @@ describe('an engine', () => {
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: true });
   });
 
-  it('is killed as long after its interrupt as who has it killed says [T7.7] [T15.2]', async () => {
+  it('is killed after the grace period given in the kill request [T7.7] [T15.2]', async () => {
     const end = run('trap "" INT; echo up; exec sleep 30', { isKilledBySelf: true, killAfterMs: 20_000 });
     await up();
     interruption.interrupt({ by: 'request' });
@@ -108,18 +108,18 @@ describe('an engine', () => {
     expect(Date.now() - began).toBeLessThan(10_000);
   });
 
-  it('is interrupted when its time is over, and not killed for it', async () => {
+  it('is interrupted but not killed when it times out', async () => {
     expect(await run(COUNTS, { timeoutMs: 300 })).toEqual({ kind: 'exited', code: 1 });
     expect(interruption.cause()).toMatchObject({ by: 'timeout' });
   });
 
-  it('that is ended by somebody else is not ended by us', async () => {
+  it('reports an external kill as not caused by the runner', async () => {
     const end = run('kill -9 $$');
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: false });
   });
 });
 
-it('signals interrupt instead of ending the process, the first of them alone [T7.7]', () => {
+it('signals interrupt the engine instead of terminating the runner, and only the first one counts [T7.7]', () => {
   const handlers = new Map<string, () => void>();
   interruptOnSignals(interruption, {
     on: (signal: string, handler: () => void) => handlers.set(signal, handler),

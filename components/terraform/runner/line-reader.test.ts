@@ -14,8 +14,8 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-describe('lines of a file that grows', () => {
-  it('are given when they are whole, and what is left when the file is over', async () => {
+describe('the line reader on a growing file', () => {
+  it('returns complete lines, and the remainder once the file is finished', async () => {
     const reader = createLineReader(file, 100);
     expect(await reader.next(1000, false)).toEqual([]);
     await writeFile(file, 'one\ntw');
@@ -28,7 +28,7 @@ describe('lines of a file that grows', () => {
     await reader.close();
   });
 
-  it('are cut where they are too long, and say so; what comes after them is whole [T1.6]', async () => {
+  it('truncates a long line with a note and leaves the next line intact [T1.6]', async () => {
     await writeFile(file, `${'x'.repeat(300_000)}\nnext\n`);
     const reader = createLineReader(file, 10);
     const lines = await reader.next(1, false);
@@ -37,7 +37,7 @@ describe('lines of a file that grows', () => {
     await reader.close();
   });
 
-  it('keep characters that lie across what is read at once', async () => {
+  it('preserves characters that span a chunk boundary', async () => {
     const text = `${'a'.repeat(64 * 1024 - 1)}é\n`;
     await writeFile(file, text);
     const reader = createLineReader(file, 1 << 20);
@@ -47,11 +47,11 @@ describe('lines of a file that grows', () => {
   });
 });
 
-describe('a log on its way', () => {
+describe('the log sender', () => {
   const secrets = secretsOf();
   secrets.add('secret-word');
 
-  it('is given part by part, the same until it is confirmed, without its secrets [T5.5] [T7.3]', async () => {
+  it('returns redacted parts and repeats each one until it is confirmed [T5.5] [T7.3]', async () => {
     await writeFile(file, 'a secret-word\nb\n');
     const sender = createLogSender(file, secrets.redact);
     const whole = 'a [redacted]\nb\n';
@@ -64,7 +64,7 @@ describe('a log on its way', () => {
     await sender.close();
   });
 
-  it('goes on where the server is: after a runner that had sent more, and after a server that has lost some', async () => {
+  it('resumes at the server\'s offset, whether it is ahead or behind', async () => {
     await writeFile(file, 'one\ntwo\nthree\n');
     const sender = createLogSender(file, secrets.redact);
     await sender.confirm(6);
@@ -75,7 +75,7 @@ describe('a log on its way', () => {
     await sender.close();
   });
 
-  it('is cut between characters', async () => {
+  it('splits only at character boundaries', async () => {
     await writeFile(file, 'aé€😀\n');
     const sender = createLogSender(file, secrets.redact);
     const parts: string[] = [];

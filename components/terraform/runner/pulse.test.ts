@@ -1,4 +1,4 @@
-/** The pulse of an operation, over a file that grows as an engine writes it. */
+/** Tests the runner's periodic sync against a growing engine output file. */
 import { appendFile, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { startPulse } from './pulse.js';
 
 const EVERY_MS = 5000;
 
-it('says at once what the engine begins, and else as often as it is told [T7.3] [T8.9]', async () => {
+it('reports the start of a resource change immediately, and everything else at the configured interval [T7.3] [T8.9]', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'drover-pulse-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const paths = { out: join(folder, 'out'), err: join(folder, 'err') };
@@ -47,7 +47,7 @@ it('says at once what the engine begins, and else as often as it is told [T7.3] 
   await appendFile(paths.out, hook('apply_start'));
   await expect.poll(() => said.length, { timeout: EVERY_MS - 1000 }).toBe(2);
   expect(said[1]?.moves).toMatchObject([{ address: 'a.b', action: 'create', status: 'applying' }]);
-  // An end can wait: without it the resource is in doubt, which it is.
+  // A completion can wait: until it is reported, the resource is correctly treated as in doubt.
   await appendFile(paths.out, hook('apply_complete'));
   await expect.poll(() => said.length, { timeout: EVERY_MS + 5000 }).toBe(3);
   expect(said[2]!.at - said[1]!.at).toBeGreaterThanOrEqual(EVERY_MS - 500);

@@ -53,7 +53,7 @@ function follow(over: Partial<MirrorOptions> = {}): StateMirror {
   });
 }
 
-it('each whole content is stored once, and the last is the end [T8.4]', async () => {
+it('stores each complete state once and returns the last one [T8.4]', async () => {
   const mirror = follow();
   await writeFile(file, state(1));
   await expect.poll(() => stored.length === 1, { interval: 5, timeout: 30_000 }).toBe(true);
@@ -64,22 +64,22 @@ it('each whole content is stored once, and the last is the end [T8.4]', async ()
   expect(await mirror.finish()).toEqual({ state: { kind: 'whole', ...factsOf(state(2)) }, path: file });
 });
 
-it('what is written while nobody looks is found at the end', async () => {
+it('finds a state that was written after the last poll', async () => {
   const mirror = follow({ lookMs: 60_000 });
   await sleep(20);
   await writeFile(file, state(3));
   const end = mirror.finish();
-  // The look that waits is not waited for longer than it takes.
+  // finish() must not wait for the rest of the poll interval.
   await expect(Promise.race([end, sleep(5000, 'late')])).resolves.toMatchObject({ state: { kind: 'whole' } });
 });
 
-describe('torn reads are repeated, never stored [T8.4]', () => {
+describe('torn reads are retried and never stored [T8.4]', () => {
   it.each([
     ['empty', ''],
     ['cut', state(2).slice(0, -1)],
-    ['of another lineage', state(2, { lineage: 'other' })],
-    ['of a lower serial', state(0)],
-    ['longer than it should be', `${state(2)}]}`],
+    ['with a different lineage', state(2, { lineage: 'other' })],
+    ['with a lower serial', state(0)],
+    ['with trailing data', `${state(2)}]}`],
   ])('%s', async (_, torn) => {
     const mirror = follow();
     await writeFile(file, state(1));
@@ -92,7 +92,7 @@ describe('torn reads are repeated, never stored [T8.4]', () => {
     expect(await readFile(path, 'utf8')).toBe(state(1));
   });
 
-  it('a content that was torn when it was read first is stored when it is whole, though the file looks the same', async () => {
+  it('stores a torn state once it is complete, even if the file appears unchanged', async () => {
     const mirror = follow();
     await writeFile(file, state(1));
     await expect.poll(() => stored.length === 1, { interval: 5, timeout: 30_000 }).toBe(true);
@@ -104,7 +104,7 @@ describe('torn reads are repeated, never stored [T8.4]', () => {
     expect(stored).toEqual([state(1), state(2)]);
   });
 
-  it('a file that is written in place over and over is never stored half', async () => {
+  it('never stores a partial state from a file that is repeatedly rewritten in place', async () => {
     const mirror = follow({ lookMs: 0 });
     for (let serial = 1; serial <= 150; serial += 1) {
       const text = state(serial, { resources: [{ pad: 'x'.repeat((serial * 7919) % 5000) }] });
@@ -119,7 +119,7 @@ describe('torn reads are repeated, never stored [T8.4]', () => {
   });
 });
 
-it('what the engine could not write into its file counts where it is newer [T8.6]', async () => {
+it('uses errored.tfstate if it is newer than the state file [T8.6]', async () => {
   await writeFile(file, state(1));
   await writeFile(erroredFile, state(4));
   expect(await follow().finish()).toEqual({
@@ -132,13 +132,13 @@ it('what the engine could not write into its file counts where it is newer [T8.6
   expect(await follow().finish()).toMatchObject({ path: erroredFile, state: { kind: 'whole' } });
 });
 
-it('no state at all is none, and one that is gone is torn', async () => {
+it('reports no state if there never was one, and a torn state if the file disappeared', async () => {
   expect(await follow().finish()).toMatchObject({ state: { kind: 'none' } });
   const gone = await follow({ before: factsOf(state(1)) }).finish();
-  expect(gone.state).toEqual({ kind: 'torn', problem: 'the file is gone' });
+  expect(gone.state).toEqual({ kind: 'torn', problem: 'the file is missing' });
 });
 
-it('a state that is as it was is not stored again', async () => {
+it('does not store an unchanged state again', async () => {
   await writeFile(file, state(1));
   const mirror = follow({ before: factsOf(state(1)) });
   await sleep(50);
@@ -146,7 +146,7 @@ it('a state that is as it was is not stored again', async () => {
   expect(stored).toEqual([]);
 });
 
-it('a content that could not be stored is stored later, or the next one in its place', async () => {
+it('retries a failed upload with the latest state', async () => {
   let isDown = true;
   const mirror = follow({
     store: async (path) => {

@@ -25,7 +25,7 @@ const found = async () =>
     path.startsWith(folder),
   );
 
-it('engines are those of DROVER_ENGINES, files and folders, then those of the PATH [T2.4]', async () => {
+it('finds engines in the files and directories of DROVER_ENGINES, then on the PATH [T2.4]', async () => {
   await program('bin/terraform', 'Terraform v1.9.8');
   await program('bin/tofu', 'OpenTofu v1.12.6');
   const one = await program('one/of-our-own', 'Terraform v1.5.7');
@@ -43,7 +43,7 @@ it('engines are those of DROVER_ENGINES, files and folders, then those of the PA
   ]);
 });
 
-it('one program is found once, by its first name', async () => {
+it('lists a binary once, under the first path found', async () => {
   const real = await program('bin/terraform', 'Terraform v1.9.8');
   await mkdir(join(folder, 'links'));
   await symlink(real, join(folder, 'links', 'terraform'));
@@ -51,7 +51,7 @@ it('one program is found once, by its first name', async () => {
   expect((await found()).map(({ path }) => path)).toEqual([join(folder, 'links', 'terraform')]);
 });
 
-it('what is named and is none is passed over, and it is said why [T2.4]', async () => {
+it('skips a configured path that is not an engine, and gives the reason [T2.4]', async () => {
   const text = join(folder, 'text');
   await writeFile(text, 'x');
   const other = await program('terraform', 'nothing of the kind');
@@ -64,7 +64,7 @@ it('what is named and is none is passed over, and it is said why [T2.4]', async 
   ]);
 });
 
-it('a version is asked for without the secrets of the environment', async () => {
+it('does not pass secrets from the environment to the version command', async () => {
   await program('bin/terraform', 'Terraform v1.9.8');
   await writeFile(
     join(folder, 'bin/terraform'),

@@ -7,7 +7,7 @@ const keys = { a: randomBytes(32).toString('base64'), b: randomBytes(32).toStrin
 const ringOf = (entries: Record<string, string>) =>
   openKeyRing({ source: () => Promise.resolve(entries), onFault: () => undefined });
 
-it('a token says whom it is for, under any key of the ring, and nobody can make another of it [T2.3]', async () => {
+it('a token identifies its bearer under any key in the keyring and cannot be forged [T2.3]', async () => {
   const bearer = { purpose: 'pool', id: 'north/ü.1' } as const;
   const token = await mintToken(await ringOf({ ...keys, active: 'a' }), bearer);
   const rotated = await ringOf({ ...keys, active: 'b' });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Documents } from './documents.js';
 import { appendLog, readLog } from './logs.js';
 
-/** Records in memory: what is looked at is which pieces there are. */
+/** In-memory records, so that tests can inspect the stored log chunks. */
 function pieces(): Documents & { all: Map<string, Buffer> } {
   const all = new Map<string, Buffer>();
   return {
@@ -17,7 +17,7 @@ function pieces(): Documents & { all: Map<string, Buffer> } {
 
 const MIB = 1024 ** 2;
 
-it('of a log of 100 MiB the first and the last 32 stay, and a reader is told what is left out [T1.6]', async () => {
+it('keeps the first and last 32 MiB of a 100 MiB log and marks the omitted bytes [T1.6]', async () => {
   const documents = pieces();
   let stored = 0;
   for (let i = 0; i < 100; i += 1) {
@@ -33,11 +33,11 @@ it('of a log of 100 MiB the first and the last 32 stay, and a reader is told wha
     if (chunk.length < 100) note = chunk.toString();
     else read += chunk.length;
   }
-  expect(note).toMatch(/^\n\.\.\. \d+ bytes are left out \.\.\.\n$/);
+  expect(note).toMatch(/^\n\.\.\. \d+ bytes omitted \.\.\.\n$/);
   expect(read + Number(/\d+/.exec(note)?.[0])).toBe(100 * MIB);
 });
 
-it('small parts are put together, and one that comes again is stored once', async () => {
+it('merges small parts and stores a repeated part once', async () => {
   const documents = pieces();
   let stored = 0;
   for (let i = 0; i < 200; i += 1) {

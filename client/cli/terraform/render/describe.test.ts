@@ -36,7 +36,7 @@ const planned = {
   ],
 } as const;
 
-describe('a run that waits for an approval', () => {
+describe('describing a run that is waiting for approval', () => {
   const approval = { approvers: { users: ['carol'], groups: ['leads'] }, quorum: 2, excludeRequester: true };
   const lines = describeRun(
     runOf({
@@ -50,7 +50,7 @@ describe('a run that waits for an approval', () => {
     how,
   ).join('\n');
 
-  it('says counts and digest, who has to approve until when, and who has', () => {
+  it('shows the counts, the digest, the required approvers, the deadline and the approvals so far', () => {
     expect(lines).toMatch(/Plan: +2 to create, 0 to change, 1 to destroy/);
     expect(lines).toMatch(/Digest: +0123456789ab \(0123456789abcdef/);
     expect(lines).toContain("needs 2 of: carol, group leads; excluding the requester");
@@ -58,21 +58,21 @@ describe('a run that waits for an approval', () => {
     expect(lines).toContain('approve by carol at 2026-11-30T10:30:00Z: fine');
   });
 
-  it('says the verdict of each gate, and what changes', () => {
-    expect(lines).toMatch(/cost-check +post_plan +mandatory +overridden +let through by bob; too dear/);
+  it('shows each task\'s result and the planned changes', () => {
+    expect(lines).toMatch(/cost-check +post_plan +mandatory +overridden +overridden by bob; too dear/);
     expect(lines).toMatch(/replace +terraform_data\.a\["x/);
     expect(lines).toContain('and 3 more');
   });
 
-  it('says what to type next, and lets no text of others write to the terminal', () => {
+  it('suggests the next commands and strips terminal escapes from untrusted text', () => {
     expect(lines).toContain('drover tf approve network-1 --digest 0123456789ab -n shop');
     expect(lines).toContain('drover tf reject network-1');
     expect(lines).not.toContain('\u001b');
   });
 });
 
-describe('a run', () => {
-  it('that ended apply_unknown says what is in doubt, and where to look', () => {
+describe('describing a run', () => {
+  it('shows the changes in doubt and the next command after apply_unknown', () => {
     const lines = describeRun(
       runOf({
         phase: 'apply_unknown',
@@ -88,20 +88,20 @@ describe('a run', () => {
     expect(lines).toContain('drover tf get runs -w network');
   });
 
-  it('whose host is silent says since when, and how to get out', () => {
+  it('shows since when the host has been silent and how to release the run', () => {
     const silent = conditionIs('Progressing', 'False', 'HostSilent', 'host h7 says nothing since 10:05');
     const lines = describeRun(
       runOf({ phase: 'running', stage: 'applying', conditions: [silent] }),
       undefined,
       how,
     ).join('\n');
-    expect(lines).toMatch(/Waits: +HostSilent: host h7 says nothing since 10:05/);
+    expect(lines).toMatch(/Waiting: +HostSilent: host h7 says nothing since 10:05/);
     expect(lines).toContain('drover tf release network-1');
   });
 });
 
-describe('a workspace', () => {
-  it('says who holds the state since when, and how it stands', () => {
+describe('describing a workspace', () => {
+  it('shows the lock holder, the state version, drift and runs', () => {
     const lines = describeWorkspace(
       workspaceOf(
         {
@@ -129,7 +129,7 @@ describe('a workspace', () => {
     expect(lines).toContain('drover tf approve network-1');
   });
 
-  it('that has to be reconciled says so, with what is in doubt', () => {
+  it('shows that it needs reconciling and which changes are in doubt', () => {
     const lines = describeWorkspace(
       workspaceOf({ state: 'needs_reconcile', inDoubt: [{ address: 'net_vpc.a', action: 'delete' }] }),
       [],
@@ -141,15 +141,15 @@ describe('a workspace', () => {
   });
 
   it.each([
-    ['locked by a person', {}, { locked: true, lockReason: 'freeze' }, 'drover tf unlock network'],
+    ['locked by a user', {}, { locked: true, lockReason: 'freeze' }, 'drover tf unlock network'],
     [
       'locked by an engine',
       { lock: { kind: 'user', holder: 'me', since: '2026-11-30T10:00:00Z' } },
       {},
       'drover tf state unlock network',
     ],
-    ['at rest', { state: 'completed' }, {}, 'drover tf run network'],
-  ] as const)('%s says what to type next', (_, status, spec, next) => {
+    ['idle', { state: 'completed' }, {}, 'drover tf run network'],
+  ] as const)('suggests the next command when it is %s', (_, status, spec, next) => {
     expect(describeWorkspace(workspaceOf(status, spec), [], how).join('\n')).toContain(next);
   });
 });

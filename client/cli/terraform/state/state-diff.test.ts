@@ -12,8 +12,8 @@ const state = (instances: object[], outputs: object = {}): string =>
     ],
   });
 
-describe('two states', () => {
-  it('differ in resources, attributes and outputs, and no value is shown', () => {
+describe('the diff of two states', () => {
+  it('lists changed resources, attributes and outputs without their values', () => {
     const before = state(
       [
         { index_key: 'a', attributes: { id: '1', password: 'old-secret' } },
@@ -39,7 +39,7 @@ describe('two states', () => {
     expect(JSON.stringify(changes)).not.toContain('secret');
   });
 
-  it('begin with none at all, tell deposed objects apart, and are equal to themselves', () => {
+  it('accepts an empty first state, distinguishes deposed objects, and is empty for equal states', () => {
     const one = state([
       { attributes: {}, deposed: 'd1' },
       { attributes: {}, status: 'tainted' },
@@ -52,7 +52,7 @@ describe('two states', () => {
     expect(diffStates(one, one)).toEqual([]);
   });
 
-  it.each(['[]', '{"version":3}', 'torn'])('that cannot be read are told: %s', (text) => {
+  it.each(['[]', '{"version":3}', 'torn'])('is undefined for an unreadable state: %s', (text) => {
     expect(diffStates(text, state([]))).toBeUndefined();
   });
 });

@@ -1,10 +1,10 @@
-/** Runs and workspaces as tests show them. */
+/** Run and workspace fixtures for the CLI tests. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 
 export const DIGEST = '0123456789abcdef'.repeat(4);
 
-/** A run of workspace `network`. */
+/** Builds a run of workspace `network`. */
 export const runOf = (
   status: NonNullable<TerraformRun['status']> = {},
   spec: Partial<TerraformRun['spec']> = {},
@@ -21,7 +21,7 @@ export const runOf = (
   status,
 });
 
-/** Workspace `network`. */
+/** Builds workspace `network`. */
 export const workspaceOf = (
   status: NonNullable<Workspace['status']> = {},
   spec: Partial<Workspace['spec']> = {},
@@ -33,7 +33,6 @@ export const workspaceOf = (
   status,
 });
 
-/** A condition. */
 export const conditionIs = (
   type: string,
   status: 'True' | 'False',

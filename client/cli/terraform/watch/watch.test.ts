@@ -8,8 +8,8 @@ const style = createStyle({ color: false, unicode: true });
 const task = (status: 'running' | 'failed') =>
   ({ name: 'cost', stage: 'post_plan', enforcementLevel: 'mandatory', status, message: 'too dear' }) as const;
 
-describe('what changed in a run', () => {
-  it('is a line for each change, and nothing where nothing did', () => {
+describe('the transition lines of a run', () => {
+  it('have one line per change, and none if nothing changed', () => {
     const before = runOf({ phase: 'running', stage: 'planning' });
     const after = runOf({
       phase: 'running',
@@ -32,10 +32,10 @@ describe('what changed in a run', () => {
     expect(transitionLines(after, after, style)).toEqual([]);
   });
 
-  it('is what it waits for, and how it ended', () => {
+  it('show what the run is waiting for and how it ended', () => {
     const waiting = conditionIs('Progressing', 'False', 'HostSilent', 'since 10:05');
     const silent = runOf({ phase: 'running', stage: 'applying', conditions: [waiting] });
-    expect(transitionLines(undefined, silent, style)).toContain('  waits: HostSilent: since 10:05');
+    expect(transitionLines(undefined, silent, style)).toContain('  waiting: HostSilent: since 10:05');
     const ended = runOf({ phase: 'failed', stage: 'applying', reason: 'ApplyFailed', message: 'no\nquota' });
     expect(transitionLines(silent, ended, style)[0]).toMatch(
       /^✖ failed, applying, ApplyFailed: no\S?\s?quota$/,
@@ -43,10 +43,10 @@ describe('what changed in a run', () => {
   });
 });
 
-describe('a run waits for a person', () => {
+describe('a run waits for a user', () => {
   it.each([
     [
-      'with a plan',
+      'when its plan needs approval',
       runOf({
         phase: 'apply_pending',
         planDigest: DIGEST,
@@ -55,7 +55,7 @@ describe('a run waits for a person', () => {
       'tf approve network-1 --digest',
     ],
     [
-      'whose engine hangs',
+      'when its engine hangs',
       runOf({
         phase: 'running',
         stage: 'applying',
@@ -64,12 +64,12 @@ describe('a run waits for a person', () => {
       'tf kill network-1',
     ],
     [
-      'whose workspace is locked',
+      'when its workspace is locked',
       runOf({ phase: 'pending', conditions: [conditionIs('Progressing', 'False', 'Locked', 'freeze')] }),
       'tf unlock network',
     ],
     [
-      'whose task did not pass',
+      'when a task did not pass',
       runOf({
         phase: 'running',
         stage: 'post_plan_run_tasks',
@@ -83,10 +83,10 @@ describe('a run waits for a person', () => {
   });
 
   it.each([
-    ['that is about to be permitted', runOf({ phase: 'apply_pending', planDigest: DIGEST })],
-    ['that works', runOf({ phase: 'running', stage: 'planning' })],
+    ['it is about to get its permit', runOf({ phase: 'apply_pending', planDigest: DIGEST })],
+    ['it is running', runOf({ phase: 'running', stage: 'planning' })],
     [
-      'whose plan is approved',
+      'its plan is approved',
       runOf({
         phase: 'apply_pending',
         conditions: [
@@ -95,15 +95,15 @@ describe('a run waits for a person', () => {
         ],
       }),
     ],
-    ['that has ended', runOf({ phase: 'applied', stage: 'completed' })],
+    ['it has finished', runOf({ phase: 'applied', stage: 'completed' })],
     [
-      'that waits for another run',
+      'it is queued behind another run',
       runOf({
         phase: 'pending',
         conditions: [conditionIs('Progressing', 'False', 'Queued', 'behind network-0')],
       }),
     ],
-  ])('but not one %s', (_, run) => {
+  ])('but not when %s', (_, run) => {
     expect(personWaitOf(run)).toBeUndefined();
   });
 });

@@ -16,7 +16,7 @@ const folderHere = async (): Promise<string> => {
 };
 afterAll(() => Promise.all(made.map((folder) => rm(folder, { recursive: true }))));
 
-describeStore('a store on files', async () => {
+describeStore('a file-backed store', async () => {
   const folder = await folderHere();
   return {
     open: () => openFileBackend({ folder }),
@@ -31,13 +31,13 @@ describeStore('a store on files', async () => {
   };
 });
 
-describe('a folder', () => {
+describe('a store directory', () => {
   let folder: string;
   beforeEach(async () => {
     folder = await folderHere();
   });
 
-  it('is one process’s: a second is refused, and takes it when the first has closed or died [T9.1]', async () => {
+  it('is held by one process, and can be taken over only after that process closes it or dies [T9.1]', async () => {
     const first = await openFileBackend({ folder });
     await expect(openFileBackend({ folder })).rejects.toThrow(new RegExp(`in use by process ${process.pid}`));
     await first.close();
@@ -49,7 +49,7 @@ describe('a folder', () => {
     await third.close();
   });
 
-  it('that nobody can see is taken after a silence, and not while there are signs of life [T9.1]', async () => {
+  it('is taken over from a holder on another machine only after its heartbeats stop [T9.1]', async () => {
     const times = { beat: 20, silence: 200 };
     const path = join(folder, 'hold-1');
     await writeFile(path, await holderOf({ bootId: 'another machine' }));
@@ -57,9 +57,9 @@ describe('a folder', () => {
     await expect(holdFolder(folder, times)).rejects.toThrow(/in use by process/);
     clearInterval(beats);
     const hold = await holdFolder(folder, times);
-    // Another takes it in turn: this one notices.
+    // Another process takes it over in turn, and this one notices.
     await writeFile(join(folder, 'hold-3'), await holderOf({}));
-    await expect(hold.lost).rejects.toThrow(/taken by another process/);
+    await expect(hold.lost).rejects.toThrow(/taken over by another process/);
     expect(hold.isLost()).toBe(true);
   });
 
@@ -79,7 +79,7 @@ describe('records', () => {
   });
   const bytes = (text: string): Buffer => Buffer.from(text);
 
-  it('of a transaction that throws are as they were; those of one that ends are all there', async () => {
+  it('are committed if the transaction completes and unchanged if it throws', async () => {
     const records = createRecordFolder(folder);
     await records.transact(async ({ put }) => {
       await put('a/1', bytes('one'));
@@ -100,7 +100,7 @@ describe('records', () => {
     expect(found.map(({ key, value }) => `${key} ${value.toString()}`)).toEqual(['a/1 one', 'a/2 two']);
   });
 
-  it('that a crash has written in part are completed from the journal before anything else [T9.1]', async () => {
+  it('are first recovered from the journal after a crash during a write [T9.1]', async () => {
     const records = createRecordFolder(folder);
     await records.transact(async ({ put }) => {
       await put('a', bytes('old'));

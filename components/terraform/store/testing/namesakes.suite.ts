@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { type StoreRig } from './store-rig.js';
 
-/** What a store does with namesakes, wherever it is. */
+/** Tests of reused workspace names for every store backend. */
 export function describeNamesakes(rig: StoreRig): void {
   describe('names', () => {
-    it('lead to the workspaces that had them before, the newest first, after it was opened anew [T9.6]', async () => {
+    it('map to the earlier workspaces with that name, newest first, after the store is reopened [T9.6]', async () => {
       const name = { namespace: 'iac', name: 'network' };
       const [first, second] = [randomUUID(), randomUUID()];
       for (const uid of [first, second, first, rig.workspace]) await rig.store.namesakes.note(uid, name);

@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { FREE, reasonOf, runner, textOf, type StoreRig } from './store-rig.js';
 
-/** What a store does with operations, wherever it is. */
+/** Operation tests for every store backend. */
 export function describeOperations(rig: StoreRig): void {
   describe('operations', () => {
-    it('of a run that is over are neither made nor begun, and it gets no slot [T7.1] [T3.4]', async () => {
+    it('cannot be prepared or started for a finished run, which also gets no slot [T7.1] [T3.4]', async () => {
       const { run, apply, turn } = await rig.preparedApply();
       await rig.store.slots.release(rig.workspace, { run, turn, judge: FREE });
       await rig.store.runs.finish(run);
@@ -17,7 +17,7 @@ export function describeOperations(rig: StoreRig): void {
       );
     });
 
-    it('go forward only: prepared, started, ended; or revoked before; or lost after [T7.1]', async () => {
+    it('only move forward: prepared, started, ended; revoked only before the start, lost only after it [T7.1]', async () => {
       const { apply } = await rig.preparedApply();
       const result = { ok: true };
       expect(
@@ -39,7 +39,7 @@ export function describeOperations(rig: StoreRig): void {
       expect(operation.record).toMatchObject({ state: 'ended', result });
     });
 
-    it('that are revoked never begin, and their runner is told; those that are lost are not resumed [T7.1] [T7.5]', async () => {
+    it('never start once revoked and never resume once lost, and their runner is notified [T7.1] [T7.5]', async () => {
       const { apply } = await rig.preparedApply();
       await rig.store.operations.revoke(apply, 'cancelled');
       expect(await reasonOf(rig.store.operations.begin(apply, await rig.beginOf()))).toBe('Revoked');
@@ -56,7 +56,7 @@ export function describeOperations(rig: StoreRig): void {
       expect(after.operation.control.interrupt).toEqual({ by: 'released', reason: 'no host' });
     });
 
-    it('that are lost with nothing found leave the newest of their states, as later plans must see it [T8.6]', async () => {
+    it('finalize their latest state if they are lost without a result, because later plans must see it [T8.6]', async () => {
       const { run, apply, turn } = await rig.startedApply();
       for (const serial of [1, 2, 3])
         await rig.store.versions.addTemp(rig.workspace, apply, await rig.stateOf(serial));
@@ -65,7 +65,7 @@ export function describeOperations(rig: StoreRig): void {
         kind: 'final',
         facts: { serial: 3 },
       });
-      // The host comes back after the slot was given away: what it brings is late, and what it had brought is known.
+      // The host returns after the slot was released. New uploads are late, and the earlier ones remain in effect.
       await rig.store.slots.release(rig.workspace, { run, turn, judge: FREE });
       const late = await rig.store.versions.addTemp(rig.workspace, apply, await rig.stateOf(4));
       expect(late.kind).toBe('late');
@@ -78,7 +78,7 @@ export function describeOperations(rig: StoreRig): void {
       expect(await rig.store.versions.newest(rig.workspace)).toBeUndefined();
     });
 
-    it('begin for one nonce, however often, and for no other; of many at once one begins [T8.2]', async () => {
+    it('start idempotently for one nonce, and only one of several concurrent starts wins [T8.2]', async () => {
       const { apply } = await rig.preparedApply();
       const nonces = ['a', 'b', 'c', 'd'];
       const ends = await Promise.all(
@@ -94,7 +94,7 @@ export function describeOperations(rig: StoreRig): void {
       expect(again.operation.record.state).toBe('ended');
     });
 
-    it('of an apply begin with permit, slot, turn and state only, and in no locked workspace [T8.2]', async () => {
+    it('start an apply only with the right permit, slot, turn and state, in an unlocked workspace [T8.2]', async () => {
       const { run, apply, turn } = await rig.preparedApply();
       const begin = async (more: object = {}) =>
         reasonOf(rig.store.operations.begin(apply, { ...(await rig.beginOf()), ...more }));
@@ -117,7 +117,7 @@ export function describeOperations(rig: StoreRig): void {
       expect(await reasonOf(rig.store.operations.begin(id, await rig.beginOf()))).toBe('NoPermit');
     });
 
-    it('are told of by their one runner: its output once, however it is sent [T7.3]', async () => {
+    it('accept output only from their own runner and store repeated output once [T7.3]', async () => {
       const { apply } = await rig.startedApply();
       const sync = (offset: number, text: string, pid = 1) =>
         rig.store.operations.sync(apply, {
@@ -136,7 +136,7 @@ export function describeOperations(rig: StoreRig): void {
       expect(await textOf(rig.store.operations.log(apply, 'out', 4))).toBe('two\nü\n');
     });
 
-    it('are heard from while they wait: a change is told, a heartbeat is none [T7.3]', async () => {
+    it('notify watchers of changes, and a heartbeat is not a change [T7.3]', async () => {
       const { apply } = await rig.startedApply();
       let changes = 0;
       const end = rig.store.onChange(apply, () => {
@@ -161,7 +161,7 @@ export function describeOperations(rig: StoreRig): void {
       expect(changes).toBeGreaterThanOrEqual(3);
     });
 
-    it('kill nothing before it was interrupted [T7.7]', async () => {
+    it('cannot be killed before they are interrupted [T7.7]', async () => {
       const { apply } = await rig.startedApply();
       expect(await reasonOf(rig.store.operations.control(apply, { kill: { reason: 'k' } }))).toBe(
         'BadRequest',

@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { HOUR_MS, bytesOf, reasonOf, textOf, type StoreRig } from './store-rig.js';
 
-/** What a store does with runs, wherever it is. */
+/** Run tests for every store backend. */
 export function describeRuns(rig: StoreRig): void {
   describe('runs', () => {
-    it('what is said first of pin, permit and artefacts counts, for ever [T5.1] [T6.5]', async () => {
+    it('permanently keep the first pin, permit and artifacts that are written [T5.1] [T6.5]', async () => {
       const run = randomUUID();
       expect(await reasonOf(rig.store.runs.pinOf(run))).toBe('UnknownRun');
       await rig.store.runs.pin(run, rig.workspace, { first: true });
@@ -28,7 +28,7 @@ export function describeRuns(rig: StoreRig): void {
       expect(await rig.store.runs.artefacts(run)).toEqual([stored]);
     });
 
-    it('that are over go after seven days, but for what the last apply had; none is pinned anew [T5.1]', async () => {
+    it('are deleted seven days after they finish, except for the last apply\'s artifacts, and cannot be pinned again [T5.1]', async () => {
       const plain = randomUUID();
       await rig.store.runs.pin(plain, rig.workspace, {});
       await rig.store.runs.putArtefact(

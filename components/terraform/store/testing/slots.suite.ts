@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { FREE, RECOVERY, reasonOf, type StoreRig } from './store-rig.js';
 
-/** What a store does with slots, wherever it is. */
+/** Slot tests for every store backend. */
 export function describeSlots(rig: StoreRig): void {
   describe('the slot', () => {
-    it('is one run’s, by compare-and-set; its turn rises and never falls [T3.3]', async () => {
+    it('is granted to one run by compare-and-set, and its turn only increases [T3.3]', async () => {
       const runs = [randomUUID(), randomUUID(), randomUUID()];
       const ends = await Promise.all(
         runs.map((run) => reasonOf(rig.store.slots.grant(rig.workspace, { run, turn: 0, reconcile: false }))),
@@ -14,7 +14,7 @@ export function describeSlots(rig: StoreRig): void {
       const { held, turn } = await rig.store.slots.slot(rig.workspace);
       expect(turn).toBe(1);
       const run = held!.holder;
-      // Said again after a lost answer.
+      // A retry after a lost response.
       expect(await rig.store.slots.grant(rig.workspace, { run, turn: 0, reconcile: false })).toMatchObject({
         turn: 1,
       });
@@ -29,7 +29,7 @@ export function describeSlots(rig: StoreRig): void {
       expect(free.held).toBeUndefined();
     });
 
-    it('is not granted while a person has locked the workspace [T3.2]', async () => {
+    it('is not granted while a user has locked the workspace [T3.2]', async () => {
       const object = { namespace: 'n', name: 'w' };
       await rig.store.slots.describe(rig.workspace, { object, locked: { reason: 'a move' } });
       const grant = { run: randomUUID(), turn: 0, reconcile: false };
@@ -40,7 +40,7 @@ export function describeSlots(rig: StoreRig): void {
       expect(await reasonOf(rig.store.slots.grant(rig.workspace, grant))).toBe('done');
     });
 
-    it('in recovery is for runs that reconcile, and for people who may mend, who give it back [T8.8] [T9.2]', async () => {
+    it('in recovery is available only to reconcile runs and to users who may repair the state, and returns to recovery on unlock [T8.8] [T9.2]', async () => {
       const run = randomUUID();
       await rig.store.slots.grant(rig.workspace, { run, turn: 0, reconcile: false });
       await rig.store.slots.release(rig.workspace, {
@@ -69,7 +69,7 @@ export function describeSlots(rig: StoreRig): void {
       ).toBe('done');
     });
 
-    it('goes where the judge says who sees the operations of its run, in the same transaction [T3.4] [T8.8]', async () => {
+    it('is released as decided by a callback that sees the run\'s operations in the same transaction [T3.4] [T8.8]', async () => {
       const { run, apply, turn } = await rig.startedApply();
       const kept = rig.store.slots.release(rig.workspace, {
         run,
@@ -90,12 +90,12 @@ export function describeSlots(rig: StoreRig): void {
         kind: 'recovery',
         holder: run,
       });
-      // A person says that it is over.
+      // A user resolves the recovery.
       await rig.store.slots.free(rig.workspace, { turn: turn + 1, judge: RECOVERY });
       expect((await rig.store.slots.slot(rig.workspace)).held).toBeUndefined();
     });
 
-    it('that a person has by a lock is given back by that lock, or by force; a run’s never [T9.2]', async () => {
+    it('is unlocked by lock ID or by force if a user holds it, but never if a run holds it [T9.2]', async () => {
       const lock = { id: 'one', info: '{}', user: 'u', mayMend: false };
       expect(await rig.store.slots.lock(rig.workspace, lock)).toEqual({ kind: 'locked' });
       expect(await rig.store.slots.lock(rig.workspace, lock)).toEqual({ kind: 'locked' });

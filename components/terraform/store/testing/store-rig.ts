@@ -1,4 +1,4 @@
-/** A store under test, and what tests of all its parts need. */
+/** The test environment and helpers shared by the store suites. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { openKeyRing, type KeyRing } from '../../../../runtime/encryption/key-ring.js';
 import type { Backend } from '../backend.js';
@@ -8,11 +8,11 @@ import { openStateStore, type StateStore } from '../state-store.js';
 import type { SlotEnd } from '../slots.js';
 import type { NewState } from '../versions.js';
 
-/** A place for stores. */
+/** Where a store under test keeps its data. */
 export interface Place {
-  /** Opens it once more, as another program would after this one has ended. */
+  /** Opens the backend again, as a new process would after this one has exited. */
   open(): Promise<Backend>;
-  /** Changes some bytes of all blobs, as a disk or a stranger would. */
+  /** Corrupts every blob, as a disk fault or an attacker would. */
   damageBlobs(): Promise<void>;
 }
 
@@ -21,7 +21,6 @@ const STREAMS = ['out', 'err'];
 export const FREE = (): SlotEnd => ({ kind: 'free' });
 export const RECOVERY = (): SlotEnd => ({ kind: 'recovery', reason: 'RunnerLost' });
 
-/** A ring of one key. */
 export const ringOf = (keys: Record<string, Buffer>, active: string): Promise<KeyRing> =>
   openKeyRing({
     source: () =>
@@ -62,7 +61,7 @@ export const runner = (pid = 1): { hostId: string; bootId: string; pid: number; 
 });
 export const PLAN_DIGEST = 'd'.repeat(64);
 
-/** A store with one workspace, and a clock that tests move. */
+/** A store with one workspace and a clock that tests can advance. */
 export class StoreRig {
   readonly keys = { k1: randomBytes(32) };
   place!: Place;
@@ -71,7 +70,7 @@ export class StoreRig {
   workspace = '';
   now = new Date();
 
-  /** Begins anew in an empty place. */
+  /** Starts over with an empty store. */
   async reset(place: Place): Promise<void> {
     this.place = place;
     this.ring = await ringOf(this.keys, 'k1');
@@ -105,7 +104,7 @@ export class StoreRig {
     return { content, facts, resourceCount: serial };
   }
 
-  /** A run that has the slot, with an apply that may begin. */
+  /** Creates a run that holds the slot and has an apply that is ready to start. */
   async preparedApply(): Promise<Apply> {
     const run = randomUUID();
     await this.store.runs.pin(run, this.workspace, {});

@@ -1,4 +1,4 @@
-/** What every place that a store may be in has to do: one suite for all of them. */
+/** The conformance suite that every store backend must pass. */
 import { afterEach, beforeEach, describe } from 'vitest';
 import { describeContents } from './contents.suite.js';
 import { describeNamesakes } from './namesakes.suite.js';
@@ -9,7 +9,7 @@ import { describeTasks } from './tasks.suite.js';
 import { describeVersions } from './versions.suite.js';
 import { StoreRig, type Place } from './store-rig.js';
 
-/** Describes the suite for a place that is made anew for each test. */
+/** Registers the suite. Each test gets a new store location. */
 export function describeStore(title: string, makePlace: () => Promise<Place>): void {
   describe(title, () => {
     const rig = new StoreRig();
