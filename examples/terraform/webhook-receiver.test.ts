@@ -31,15 +31,15 @@ async function deliver(body: string, signature: string): Promise<number> {
   return response.status;
 }
 
-describe('the webhook receiver of the example', () => {
-  it('takes what is signed with its key, and prints it', async () => {
+describe('the example webhook receiver', () => {
+  it('accepts and prints a request that is signed with its key', async () => {
     const body = '{"event": "task_completed"}';
     const signature = `sha256=${createHmac('sha256', SECRET).update(body).digest('hex')}`;
     expect(await deliver(body, signature)).toBe(200);
     await expect.poll(() => lines).toEqual([`task_completed ${body}`]);
   });
 
-  it.each(['', 'sha256=00', `sha256=${'0'.repeat(64)}`])('refuses all else: %j', async (signature) => {
+  it.each(['', 'sha256=00', `sha256=${'0'.repeat(64)}`])('rejects an invalid signature: %j', async (signature) => {
     expect(await deliver('{}', signature)).toBe(401);
     expect(lines).toHaveLength(1);
   });

@@ -29,14 +29,14 @@ const record = (user: string, text: string, verb = 'approve'): RequestRecord => 
   return { id: `r${n}`, verb, text, user, groups: [], at: `2026-11-01T00:00:${String(n).padStart(2, '0')}Z` };
 };
 
-describe('an answer to a plan [T6.5]', () => {
-  it('counts for the plan that waits, from whoever may give it', () => {
+describe('an approval or rejection of a plan [T6.5]', () => {
+  it('counts only for the pending plan', () => {
     expect(reasonOf(approve, alice, plan())).toBeUndefined();
     expect(reasonOf(approve, alice, plan({ phase: 'running' }))).toBe('NotApplyPending');
     expect(reasonOf({ ...approve, digest: 'a1b2c3d4e5f7' }, alice, plan())).toBe('PlanDigestMismatch');
   });
 
-  it('counts from named approvers alone', () => {
+  it('counts only from the listed approvers', () => {
     const approval = { approvers: { users: ['bob'], groups: ['leads'] } };
     expect(reasonOf(approve, alice, plan({ approval }))).toBeUndefined();
     expect(reasonOf(approve, { user: 'bob', groups: [] }, plan({ approval }))).toBeUndefined();
@@ -47,24 +47,24 @@ describe('an answer to a plan [T6.5]', () => {
     expect(reasonOf(approve, alice, plan({ approval: { approvers: {} } }))).toBe('NotApprover');
   });
 
-  it('the requester may be excluded from approving, not from rejecting', () => {
+  it('can exclude the requester from approving, but not from rejecting', () => {
     const excluded = plan({ approval: { excludeRequester: true }, requester: 'alice' });
     expect(reasonOf(approve, alice, excluded)).toBe('RequesterMayNotApprove');
     expect(reasonOf({ verb: 'reject', digest: approve.digest }, alice, excluded)).toBeUndefined();
   });
 
-  it('says that it has seen what it must, in the words to type', () => {
+  it('must include the required acknowledgments, and the error shows what to type', () => {
     const acks = acksFor({ changed: ['variables'], inDoubt: ['a.b', 'a.c', 'a.d', 'a.e'] });
     const judged = judgeAnswer({ ...approve, acknowledged: ['InDoubt'] }, alice, plan({ acks }));
     expect(judged?.reason).toBe('Acknowledge');
-    expect(judged?.message).toContain('another variables');
+    expect(judged?.message).toContain('the workspace\'s variables changed');
     expect(judged?.message).toContain('a1b2c3d4e5f6 ack=WorkspaceChanged,InDoubt');
     const whole = { ...approve, acknowledged: ['InDoubt' as const, 'WorkspaceChanged' as const] };
     expect(reasonOf(whole, alice, plan({ acks }))).toBeUndefined();
     expect(acksFor({ changed: [], inDoubt: [] })).toEqual([]);
   });
 
-  it('of one user counts once; what does not count is passed over', () => {
+  it('counts once per user, and invalid requests are ignored', () => {
     const requests = [
       record('alice', 'a1b2c3d4e5f6 fine'),
       record('bob', 'ffffffffffff'),
@@ -80,7 +80,7 @@ describe('an answer to a plan [T6.5]', () => {
   });
 });
 
-it('what is in doubt is read from the workspace, whatever the run says of itself [T6.5] [T8.9]', async () => {
+it('reads the changes in doubt from the workspace, regardless of what the run reports [T6.5] [T8.9]', async () => {
   const spec = { configuration: { files: { 'a.tf': '' } } };
   const metadata = { name: 'app', namespace: 'ns', uid: 'w' };
   const inDoubt = [
@@ -115,7 +115,7 @@ it('what is in doubt is read from the workspace, whatever the run says of itself
   expect(acks[0]?.why).not.toContain('a.c');
 });
 
-it('a workspace has changed when what decides a plan is another, not when it has another approval [T6.5]', () => {
+it('a workspace counts as changed if the plan\'s inputs differ, but not its approval settings [T6.5]', () => {
   const spec = { configuration: { files: { 'a.tf': '' } }, variables: [{ key: 'a', value: '1' }] };
   expect(changedSince(spec, { ...spec, approval: { quorum: 2 }, locked: true })).toEqual([]);
   expect(

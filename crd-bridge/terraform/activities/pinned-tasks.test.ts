@@ -25,13 +25,13 @@ describe('tasks of a run [T1.4]', () => {
     task('base', 'private'),
   ];
 
-  it('are those of its entries and all global ones', () => {
+  it('are the workspace\'s entries plus all global tasks', () => {
     expect(
       tasks({ runTasks: [entry('cost', { enforcementLevel: 'mandatory' })] }, { own, platform }),
     ).toEqual(['app/cost mandatory', 'app/lint advisory', 'base/policy mandatory', 'base/hint advisory']);
   });
 
-  it('an entry stands in the place of a global one of its name, even if it is switched off', () => {
+  it('an entry replaces the global task with the same name, even if the entry is disabled', () => {
     const runTasks = [entry('lint', { enabled: false }), entry('hint', { enforcementLevel: 'mandatory' })];
     expect(tasks({ runTasks }, { own, platform })).toEqual([
       'app/lint advisory off',
@@ -40,7 +40,7 @@ describe('tasks of a run [T1.4]', () => {
     ]);
   });
 
-  it('nothing stands in the place of a mandatory one of the platform', () => {
+  it('a mandatory platform task cannot be replaced', () => {
     const shadow = [...own, task('app', 'policy')];
     const runTasks = [entry('policy', { enabled: false })];
     expect(tasks({ runTasks }, { own: shadow, platform })).toContain('base/policy mandatory');
@@ -51,7 +51,7 @@ describe('tasks of a run [T1.4]', () => {
     ]);
   });
 
-  it('a mandatory entry that names none is a refusal, an advisory one is left out', () => {
+  it('a missing task is an error if it is mandatory and is skipped if it is advisory', () => {
     expect(tasks({ runTasks: [entry('gone')] }, { own: [], platform: [] })).toEqual([]);
     expect(
       tasks({ runTasks: [entry('private', { enforcementLevel: 'mandatory' })] }, { own, platform }),
@@ -59,7 +59,7 @@ describe('tasks of a run [T1.4]', () => {
   });
 });
 
-it('targets follow the same rule, with their defaults [T1.4]', () => {
+it('notification targets follow the same rule and get their defaults [T1.4]', () => {
   const target = (namespace: string, name: string, isGlobal = false): NotificationTarget => ({
     metadata: { namespace, name },
     spec: { notificationType: 'webhook', endpointUrl: 'https://chat.example.com/', isGlobal },

@@ -33,17 +33,17 @@ const index = (...runs: CachedRun[]) =>
   });
 const slot = (more: Partial<SlotView> = {}): SlotView => ({ turn: 4, ...more });
 
-describe('a workspace that is deleted [T3.7]', () => {
+describe('deleting a workspace [T3.7]', () => {
   const reasonOf = (of: Workspace, found: SlotView | undefined, ...runs: CachedRun[]) =>
     mayNotGo({ runIndex: index(...runs) }, of, found === undefined ? {} : { slot: found })?.message;
 
-  it('stays while a run is live, or its state has resources, or nobody knows', () => {
-    expect(reasonOf(workspace(), slot(), run('r', { phase: 'running' }))).toContain('run "r" has not ended');
+  it('is blocked while a run is active, the state has resources, or the state is unknown', () => {
+    expect(reasonOf(workspace(), slot(), run('r', { phase: 'running' }))).toContain('run "r" has not finished');
     expect(reasonOf(workspace(), slot({ state: state(7) }))).toContain('has 3 resources');
-    expect(reasonOf(workspace(), undefined)).toContain('not known');
+    expect(reasonOf(workspace(), undefined)).toContain('cannot determine');
   });
 
-  it('goes without resources, or where it leaves them', () => {
+  it('proceeds if there are no resources or they are orphaned', () => {
     expect(
       reasonOf(workspace(), slot({ state: state(7, 0) }), run('r', { phase: 'applied' })),
     ).toBeUndefined();
@@ -51,10 +51,10 @@ describe('a workspace that is deleted [T3.7]', () => {
   });
 });
 
-describe('a store that knows less than the workspace has shown [T9.5]', () => {
+describe('a store that is behind the workspace\'s status [T9.5]', () => {
   const shown = { stateVersion: { serial: 7, lineage: 'l', turn: 4 } };
 
-  it('went back by its serial, by its turn, or by all of it', () => {
+  it('is detected by a lower serial, a lower turn or a missing state', () => {
     expect(wentBack(shown, slot({ state: state(7) }))).toBeUndefined();
     expect(wentBack(shown, slot({ turn: 5, state: state(9) }))).toBeUndefined();
     expect(wentBack(shown, slot({ state: state(6) }))?.message).toContain('serial 6');
@@ -63,20 +63,20 @@ describe('a store that knows less than the workspace has shown [T9.5]', () => {
     expect(wentBack(undefined, slot())).toBeUndefined();
   });
 
-  it('is shown as it was until somebody has resolved it', () => {
+  it('does not change the version in status until a user resolves it', () => {
     expect(withSlot(shown, slot({ state: state(6) }), { isBack: true }).stateVersion?.serial).toBe(7);
     expect(withSlot(shown, slot({ state: state(6) }), { isBack: false }).stateVersion?.serial).toBe(6);
   });
 });
 
-it('the lock is the server’s word [T3.6]', () => {
+it('the lock in status comes from the server [T3.6]', () => {
   const held = { kind: 'user', holder: 'x', since: '2026-11-01T00:00:00Z' } as const;
   const locked = withSlot(undefined, slot({ held }), { isBack: false });
   expect(locked.lock).toEqual(held);
   expect(withSlot(locked, slot(), { isBack: false }).lock).toBeUndefined();
 });
 
-it('what its workflow says replaces what was there; null takes away [T3.6]', () => {
+it('a workflow update replaces status fields, and null removes them [T3.6]', () => {
   const now = { generation: 2, now: new Date('2026-11-01T00:00:00Z') };
   const first = mergeWorkspace(undefined, { state: 'planning', currentRun: 'r', waitingRuns: 2 }, now);
   expect(first).toEqual({ state: 'planning', currentRun: 'r', waitingRuns: 2 });
@@ -91,7 +91,7 @@ it('what its workflow says replaces what was there; null takes away [T3.6]', () 
 
 const USUAL = { killAfterMs: 60_000 };
 
-it('its workflow is told of locks and windows, and of nothing that runs are made from', () => {
+it('the workflow receives the lock and the drift window, but none of the inputs of runs', () => {
   expect(
     desiredOf(workspace({ locked: true, lockReason: 'freeze', driftCheckEnabled: false }), USUAL),
   ).toEqual({
@@ -107,7 +107,7 @@ it('its workflow is told of locks and windows, and of nothing that runs are made
   expect(desiredOf(workspace(), { killAfterMs: 5000 }).times).toEqual({ kill: 5000 });
 });
 
-it('a check for drift is left out, and says why [T13.2]', () => {
+it('a skipped drift check has a reason [T13.2]', () => {
   const reasonOf = (of: Workspace, found: SlotView, runs: CachedRun[] = [], live: CachedRun[] = []) =>
     whyNot(of, { slot: found, runs, live })?.reason;
   const applied = slot({ state: state(7) });

@@ -34,7 +34,7 @@ const plan = (drifted: string[]): StoredPlan => ({
 const driftedOf = (status: WorkspaceStatus | undefined) =>
   status?.conditions?.find(({ type }) => type === 'Drifted')?.status;
 
-it('what is in doubt stays so when the run that was to find out leaves more of it [T8.9]', () => {
+it('changes stay in doubt when the reconcile run adds more [T8.9]', () => {
   const doubt = (address: string) => ({ address, action: 'create' });
   const reconcile = run(
     { type: 'plan_and_apply', reconcile: true },
@@ -44,8 +44,8 @@ it('what is in doubt stays so when the run that was to find out leaves more of i
   expect(after?.inDoubt?.map(({ address }) => address)).toEqual(['a.new', 'a.known', 'a.old']);
 });
 
-describe('drift of a workspace [T13.3]', () => {
-  it('is what a check has found, with a digest that does not depend on the order', () => {
+describe('workspace drift [T13.3]', () => {
+  it('is set from a check\'s findings, with a digest that does not depend on their order', () => {
     const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b', 'a.c']) });
     expect(found?.drift).toMatchObject({
       hasDrift: true,
@@ -59,7 +59,7 @@ describe('drift of a workspace [T13.3]', () => {
     expect(driftedOf(afterEnd(found, check({ phase: 'success' }), { at, plan: plan([]) }))).toBe('False');
   });
 
-  it('a failed check is no finding, and a late one says nothing new', () => {
+  it('keeps its findings after a failed check and ignores an outdated check', () => {
     const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b']) });
     const failed = afterEnd(found, check({ phase: 'failed', message: 'boom' }), { at });
     expect(failed?.drift).toMatchObject({ hasDrift: true, checkStatus: 'failed', errorMessage: 'boom' });
@@ -68,7 +68,7 @@ describe('drift of a workspace [T13.3]', () => {
     expect(afterEnd(found, early, { at, plan: plan([]) })).toBeUndefined();
   });
 
-  it('is cleared by a run without targets that has ended well, and by no other', () => {
+  it('is cleared only by a successful run without targets', () => {
     const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b']) });
     expect(afterEnd(found, run({ targets: ['a.b'] }, { phase: 'applied' }), { at })).toBeUndefined();
     expect(afterEnd(found, run({}, { phase: 'failed' }), { at })).toBeUndefined();
@@ -77,7 +77,7 @@ describe('drift of a workspace [T13.3]', () => {
   });
 });
 
-it('what is in doubt stays until a run has reconciled it [T8.9]', () => {
+it('changes stay in doubt until a run has reconciled them [T8.9]', () => {
   const inDoubt = [{ address: 'a.b', action: 'create' }];
   const unknown = afterEnd(undefined, run({}, { phase: 'apply_unknown', inDoubt }), { at });
   expect(unknown?.inDoubt).toEqual(inDoubt);
@@ -85,7 +85,7 @@ it('what is in doubt stays until a run has reconciled it [T8.9]', () => {
   expect(afterEnd(unknown, run({ reconcile: true }, { phase: 'applied' }), { at })?.inDoubt).toBeUndefined();
 });
 
-it('ended runs beyond the limit go, oldest first; what is unknown stays', () => {
+it('deletes finished runs beyond the limit, oldest first, but keeps apply_unknown runs', () => {
   const ended = (name: string, phase: 'applied' | 'apply_unknown') =>
     run({}, { phase, completionTime: `2026-11-0${name}T00:00:00Z` }, name);
   const runs = [

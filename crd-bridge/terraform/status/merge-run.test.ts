@@ -21,7 +21,7 @@ const conditions = (...updates: TfRunUpdate[]): Record<string, string> => {
 };
 
 describe('conditions of a run [T4.2]', () => {
-  it('while it waits, plans and ends', () => {
+  it('follow it through waiting, planning and finishing', () => {
     expect(conditions(progress('running', 'planning'))).toEqual({
       Finished: 'False Planning',
       Progressing: 'True Planning',
@@ -38,7 +38,7 @@ describe('conditions of a run [T4.2]', () => {
     expect(conditions(progress('applied', 'completed'))).toMatchObject({ Succeeded: 'True Applied' });
   });
 
-  it('while it waits for an approval, and after it', () => {
+  it('show a pending approval and its outcome', () => {
     const plan = {
       plan: { changesAdd: 1, changesChange: 0, changesDestroy: 0, planDigest: 'a'.repeat(64) },
     };
@@ -53,13 +53,13 @@ describe('conditions of a run [T4.2]', () => {
     ).toBe('False Rejected');
   });
 
-  it('of the state that an apply leaves', () => {
+  it('show whether the apply\'s state is saved', () => {
     expect(conditions({ stateSaved: false }).StateSaved).toBe('False Saving');
     expect(conditions({ stateSaved: false }, { stateSaved: true }).StateSaved).toBe('True Saved');
   });
 });
 
-it('each section replaces what was there, others stay; what is too long is cut [T4.2]', () => {
+it('an update replaces only the sections that it contains, and truncates oversized values [T4.2]', () => {
   const rows = Array.from({ length: 203 }, (_, n) => ({
     ...({ resourceAddress: `r.${n}`, action: 'create', applyStatus: 'pending' } as const),
   }));

@@ -16,11 +16,11 @@ it.each([
   [[{ phase: 'applied' }], 'completed'],
   [[{ phase: 'cancelled' }], 'failed'],
   [[{ phase: 'apply_unknown' }], 'failed'],
-])('of a workspace whose runs are %j is %s [T3.6]', (statuses, expected) => {
+])('the state of a workspace with runs %j is %s [T3.6]', (statuses, expected) => {
   expect(workspaceState(statuses.map((status) => run(status)))).toBe(expected);
 });
 
-it('is that of the run which began last, and not of a check for drift [T3.6]', () => {
+it('the workspace state follows the most recently started run, ignoring drift checks [T3.6]', () => {
   const runs = [
     run({ phase: 'running', stage: 'planning', startTime: '2026-01-01T00:00:02Z' }),
     run({ phase: 'applied', startTime: '2026-01-01T00:00:01Z' }),
@@ -30,6 +30,6 @@ it('is that of the run which began last, and not of a check for drift [T3.6]', (
   expect(workspaceState(runs)).toBe('planning');
 });
 
-it('is needs_reconcile as long as the slot is kept for that [T3.6]', () => {
+it('the workspace state is needs_reconcile while the slot is held for recovery [T3.6]', () => {
   expect(workspaceState([run({ phase: 'applied' })], { kind: 'recovery' })).toBe('needs_reconcile');
 });

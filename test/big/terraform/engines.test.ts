@@ -1,4 +1,4 @@
-/** Both engines through the whole stack, with a real provider. */
+/** Runs both engines through the whole stack with a real provider. */
 import { spawnSync } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
@@ -30,7 +30,7 @@ const tf = async (...args: string[]): Promise<string> =>
   (await drover('tf', ...args, '-n', stack.namespace)).out;
 
 describe.each(ENGINE_NAMES)('%s', (engine) => {
-  it('applies what was approved, finds true drift, repairs it, and destroys [T2.4] [T13.3] [T18.1]', async () => {
+  it('applies an approved plan, detects real drift, repairs it, and destroys [T2.4] [T13.3] [T18.1]', async () => {
     const name = await iac.workspace(cloud.header + thing('a') + thing('b', { after: 'a' }), { engine });
     const run = await iac.start(name, { autoApply: false });
     const { planDigest = '' } = await iac.until(run, ({ phase }) => phase === 'apply_pending');
@@ -59,7 +59,7 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
     expect(cloud.things.size).toBe(0);
   });
 
-  it('stays with the provider of the last apply until the configuration asks for another [T5.1]', async () => {
+  it('keeps the provider version of the last apply until the configuration requires another [T5.1]', async () => {
     const asking = (version: string): string =>
       cloud.header.replace('source =', `version = "${version}", source =`) + thing('a');
     const name = await iac.workspace(asking('1.0.0'), { engine });
@@ -77,7 +77,7 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
     expect((await plan('3.0.0')).message).toMatch(/counter: no available releases/);
   });
 
-  it('keeps a huge resource when the next one fails, and shows no secret that the error has [T8.7] [T5.5]', async () => {
+  it('saves a huge resource when the next one fails, and redacts the secret in the error [T8.7] [T5.5]', async () => {
     const { kube, namespace } = stack;
     const canary = unique('canary');
     await stack.create({
@@ -106,7 +106,8 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
       events: await kube.list({ apiVersion: 'v1', kind: 'Event' }, { namespace }),
       history: await historyTexts(stack.temporal, failed.temporal?.workflowId ?? ''),
       output: await tf('logs', run),
-      // Logs, the store, Temporal's database: all but the folders of operations, and etcd, which has the Secret.
+      // Searches the logs, the store and Temporal's database. Skips the operation directories, and etcd, which holds
+      // the Secret.
       files: spawnSync('grep', [
         '-raoF',
         '--exclude-dir=ops',
@@ -120,7 +121,7 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
   });
 });
 
-describe('a runner that falls silent', () => {
+describe('a runner that stops sending heartbeats', () => {
   beforeAll(async () => {
     await stop('bridge');
     await heal({ DROVER_IAC_HOST_SILENCE: '10s', DROVER_IAC_KILL_AFTER: '1s', DROVER_SILENCE: '3s' });
@@ -137,7 +138,7 @@ describe('a runner that falls silent', () => {
     return { name, run, comeBack: () => process.kill(runner, 'SIGCONT') };
   }
 
-  it('keeps phase and slot, and ends applied when it comes back [T7.5]', async () => {
+  it('keeps its phase and slot, and finishes the apply when it returns [T7.5]', async () => {
     const { name, run, comeBack } = await silent();
     const status = await iac.waitsFor(run, 'HostSilent');
     expect(status.phase).toBe('running');
@@ -149,7 +150,7 @@ describe('a runner that falls silent', () => {
     expect(cloud.created).toEqual(['slow', 'last']);
   });
 
-  it('and is released interrupts its engine when it comes back, and its late state is kept [T7.5]', async () => {
+  it('interrupts its engine if it returns after a release, and its late state is kept [T7.5]', async () => {
     const { name, run, comeBack } = await silent();
     await tf('release', run, '--reason', 'the host is gone', '--yes');
     expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown' });
@@ -164,7 +165,7 @@ describe('a runner that falls silent', () => {
     expect(await iac.event(name, 'LateState')).toContain(`state pull ${name} --at`);
   });
 
-  it('or whose engine does, which is killed only after an interrupt [T15.3]', async () => {
+  it('has its frozen engine killed only after an interrupt [T15.3]', async () => {
     const { run } = await silent('engine.json');
     await iac.annotate('TerraformRun', run, { 'iac.drover.dev/kill': 'too early' });
     await iac.event(run, 'InterruptFirst');

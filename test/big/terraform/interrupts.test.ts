@@ -1,4 +1,7 @@
-/** What each engine loses when an apply is ended in each way. It writes the table that docs/terraform/runs.md links to. */
+/**
+ * Measures what each engine loses for each way of terminating an apply. Writes the table that docs/terraform/runs.md
+ * links to.
+ */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
 import { startCounter, thing, type Counter } from '../../iac/counter.js';
@@ -50,7 +53,7 @@ const WAYS: Record<string, (run: string) => Promise<void>> = {
   },
 };
 
-/** An apply that has replaced one thing and created another, and is creating a third. */
+/** Starts an apply and waits until it has replaced one resource, created another, and is creating a third. */
 async function inTheMiddle(engine: (typeof ENGINE_NAMES)[number]): Promise<{ name: string; run: string }> {
   const name = await iac.workspace(cloud.header + thing('replaced', { name: 'old' }), { engine });
   expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
@@ -74,7 +77,7 @@ const cases = ENGINE_NAMES.flatMap((engine) =>
 );
 
 it.each(cases)(
-  '%s, %s: exactly what the state lacks is in doubt [T7.7] [T8.7] [T8.9]',
+  '%s, %s: exactly the resources missing from the state are in doubt [T7.7] [T8.7] [T8.9]',
   async (engine, way, end) => {
     const { name, run } = await inTheMiddle(engine);
     await end(run);
@@ -91,7 +94,7 @@ it.each(cases)(
   },
 );
 
-it('the table of the manual is what was seen', async () => {
+it('the table in the manual matches the observed results', async () => {
   await expect(
     [
       '# What an interrupted apply loses',

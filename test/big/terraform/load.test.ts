@@ -1,4 +1,4 @@
-/** Many workspaces with several runs each, all at once on one host. */
+/** Load test: many workspaces with several runs each, all running concurrently on one host. */
 import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ const MAX_OPERATIONS = 4;
 const rounds = Array.from({ length: SIZES.workspaceRuns }, (_, n) => String(n));
 const names = Array.from({ length: SIZES.workspaces }, (_, n) => `load-${n}`);
 
-/** Each apply adds a line to a ledger that all workspaces share. */
+/** Each apply appends a line to a ledger that all workspaces share. */
 const configuration = (name: string, ledger: string): string => `
 variable "round" {}
 resource "terraform_data" "thing" {
@@ -30,7 +30,7 @@ resource "terraform_data" "thing" {
   provisioner "local-exec" { command = "echo ${name} \${var.round} >> '${ledger}'" }
 }`;
 
-it(`${names.length} workspaces with ${rounds.length} runs each: all are applied in order, none starves, the host keeps its limit [T2.5] [T3.2]`, async () => {
+it(`${names.length} workspaces with ${rounds.length} runs each: all are applied in order, none starves, and the host stays within its limit [T2.5] [T3.2]`, async () => {
   await stop('worker');
   await heal({}, { DROVER_IAC_MAX_OPERATIONS: String(MAX_OPERATIONS) });
   const processes = (await readState(dataPaths(servers.dataDir).state))?.processes ?? {};
@@ -54,7 +54,7 @@ it(`${names.length} workspaces with ${rounds.length} runs each: all are applied 
 
   const [began, before] = [performance.now(), await cpuSeconds()];
   const created: string[] = [];
-  // Round by round: creating them takes minutes, and the first workspaces must have no head start.
+  // Create the runs round by round. Creating them takes minutes, and the first workspaces must not get a head start.
   for (const value of rounds)
     for (const name of names) created.push(await iac.start(name, { variables: [{ key: 'round', value }] }));
   const ended = await Promise.all(

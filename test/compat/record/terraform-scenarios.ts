@@ -1,4 +1,4 @@
-/** Scripted Terraform runs whose histories are recorded, with those of their workspaces. */
+/** Scripted Terraform runs whose histories are recorded, along with their workspaces' histories. */
 import { pollFor } from '../../support/poll.js';
 import { applyEnd, begun, pinnedTask, planEnd } from '../../support/scripted-terraform.js';
 import type {
@@ -10,14 +10,14 @@ import type {
 const isAt = (run: ScriptedTfRun, stage: string) =>
   run.until(`it is at ${stage}`, ({ progress }) => progress?.stage === stage);
 
-/** What every scenario has: a workspace, which goes at the end. */
+/** Every scenario gets a workspace, which is retired at the end. */
 interface Scene {
   scripted: ScriptedTerraform;
   workspace: ScriptedWorkspace;
 }
 
 const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
-  /** All the way, with tasks, an approval, a trigger and somebody who is told. */
+  /** A complete run with tasks, an approval, a trigger and a notification. */
   async terraformApplied({ scripted, workspace }) {
     const run = await scripted.run(
       {
@@ -48,7 +48,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
     await run.result();
     return run;
   },
-  /** In its plan, which is killed. */
+  /** Canceled during its plan, which is killed. */
   async terraformCancelled({ scripted, workspace }) {
     const run = await scripted.run({ turn: 'workspace', held: ['plan-1'] }, { workspaceOf: workspace });
     const plan = await run.operation('plan-1');
@@ -60,7 +60,9 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
     await run.result();
     return run;
   },
-  /** Its outcome is unknown; its workflow was ended before that was known, and another run waits. */
+  /**
+   * The run's workflow is terminated during an apply whose outcome turns out to be unknown. A reconcile run follows.
+   */
   async terraformSettled({ scripted, workspace }) {
     const run = await scripted.run(
       { turn: 'workspace', held: ['apply'], pin: { autoApply: true } },
@@ -86,7 +88,10 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
 
 const PARTS = ['plan-1', 'apply', 'settle', 'tasks/pre_plan', 'n/approval_required', 'n/task_completed'];
 
-/** Runs every scenario. @returns the ids of the workflows that the scenarios may have started, by history name */
+/**
+ * Runs every scenario.
+ * @returns the IDs of the workflows that the scenarios may have started, by history name
+ */
 export async function runTerraformScenarios(scripted: ScriptedTerraform): Promise<Map<string, string>> {
   const workflowIds = new Map<string, string>();
   for (const [name, scenario] of Object.entries(SCENARIOS)) {

@@ -1,6 +1,9 @@
-/** Where faults strike runs of Terraform: what a run has just reached, and who is killed there (T16). */
+/**
+ * The fault matrix for Terraform runs: the point that a run has just reached, and the process that is killed there
+ * (T16).
+ */
 
-/** What can be seen of a run from outside, in its order. Those of an operation are seen in its folder. */
+/** The externally observable points of a run, in order. An operation's points are observed in its directory. */
 export const MOMENTS = [
   'created',
   'fetching',
@@ -18,10 +21,9 @@ export const MOMENTS = [
   'saving_state',
   'post_apply_run_tasks',
 ] as const;
-/** One of {@link MOMENTS}. */
 export type Moment = (typeof MOMENTS)[number];
 
-/** Who is killed. A store in files is part of the server. */
+/** The processes that can be killed. A file-backed store is part of the server. */
 export const VICTIMS = [
   'worker',
   'runner',
@@ -32,10 +34,9 @@ export const VICTIMS = [
   'temporal',
   'apiserver',
 ] as const;
-/** One of {@link VICTIMS}. */
 export type Victim = (typeof VICTIMS)[number];
 
-/** At once, or a moment later: before and after what follows has been told to others. */
+/** Whether the kill is immediate or delayed, so that it hits before or after other components learn of the step. */
 export type Side = 'at once' | 'a moment later';
 
 /** One fault. */
@@ -45,7 +46,7 @@ export interface Cell {
   side: Side;
 }
 
-/** Moments at which a runner or an engine of the run is alive. */
+/** Moments at which the run has a live runner or engine. */
 const WITH_RUNNER: readonly Moment[] = [
   'plan-runner',
   'apply-runner',
@@ -56,7 +57,7 @@ const WITH_RUNNER: readonly Moment[] = [
 ];
 const WITH_ENGINE: readonly Moment[] = ['applying', 'half-applied'];
 
-/** Every cell that can be struck. */
+/** Returns every cell in which a fault can be injected. */
 export function allCells(): Cell[] {
   return MOMENTS.flatMap((moment) =>
     VICTIMS.filter((victim) => isThere(moment, victim)).flatMap((victim) =>
@@ -71,5 +72,5 @@ function isThere(moment: Moment, victim: Victim): boolean {
   return true;
 }
 
-/** The name of a cell, as in reports. */
+/** Formats a cell for reports. */
 export const nameOf = ({ moment, victim, side }: Cell): string => `${moment}×${victim}, ${side}`;

@@ -1,4 +1,4 @@
-/** A run task that passes everything a moment later, and says so until it is heard. */
+/** A run task that passes every run after a short delay and retries its callback until it is received. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -14,7 +14,10 @@ const PASSED = JSON.stringify({ data: { type: 'task-results', attributes: { stat
 /** Long enough for status to show the stage. */
 const THINKS_MS = 1200;
 
-/** Serves until the signal aborts. @returns its URL */
+/**
+ * Serves until the signal aborts.
+ * @returns the task's URL
+ */
 export async function startGate(signal: AbortSignal): Promise<string> {
   async function pass({ access_token: token, task_result_callback_url: url }: Asked): Promise<void> {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/vnd.api+json' };

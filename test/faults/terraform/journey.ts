@@ -1,4 +1,4 @@
-/** The way of one workspace: run after run, each of which makes all its resources anew. */
+/** The scenario for one workspace: a series of runs, each of which recreates all its resources. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
 import { TASK_STAGES } from '../../../api/terraform/schema/common.js';
@@ -7,31 +7,27 @@ import type { KubeClient } from '../../../kube/client.js';
 import { CONFIGURATION } from './ledger.js';
 
 const { group, version } = TERRAFORM_KIND_NAMES.Workspace;
-/** `apiVersion` of the kinds. */
 export const IAC_API = `${group}/${version}`;
-/** Where all of it happens. */
 export const NAMESPACE = 'faults-iac';
 
 const OVER = ['success', 'planned_and_finished', 'applied', 'failed', 'cancelled', 'apply_unknown'];
-/** Nothing may take longer, faults and their mending included. */
+/** Time limit for a run, including faults and recovery. */
 const RUN_MS = 600_000;
 
-/** One workspace. */
 export interface Journey {
   workspace: string;
   ledger: string;
-  /** URL of the task that every stage has to pass. */
+  /** URL of the run task that must pass at every stage. */
   gate: string;
-  /** Whether a person approves its plans. */
+  /** Whether its plans need manual approval. */
   isApproved: boolean;
-  /** Names of its runs that have ended, with their phase and reason. */
+  /** Its finished runs. */
   ended: { name: string; phase: string; reason: string }[];
 }
 
-/** Whether a run is over. */
 export const isOver = (run: TerraformRun | undefined): boolean => OVER.includes(run?.status?.phase ?? '');
 
-/** Asks again while the API server is away: it is killed too. */
+/** Retries while the API server is unavailable, because it is killed too. */
 export async function insist<T>(work: () => Promise<T>): Promise<T> {
   const deadline = Date.now() + 60_000;
   for (;;) {
@@ -46,7 +42,7 @@ export async function insist<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Creates an object unless it is there already: the answer to an earlier attempt may be lost. */
+/** Creates an object unless it already exists. The response to an earlier attempt may have been lost. */
 async function ensure(kube: KubeClient, object: Parameters<KubeClient['create']>[0]): Promise<void> {
   await insist(async () => {
     const { apiVersion = '', kind = '', metadata } = object;
@@ -55,7 +51,7 @@ async function ensure(kube: KubeClient, object: Parameters<KubeClient['create']>
   });
 }
 
-/** Makes the workspace. */
+/** Creates the workspace and its run task. */
 export async function begin(kube: KubeClient, journey: Journey): Promise<void> {
   await ensure(kube, {
     apiVersion: IAC_API,
@@ -82,7 +78,7 @@ export async function begin(kube: KubeClient, journey: Journey): Promise<void> {
   });
 }
 
-/** Makes the next revision, and waits until its run is over, and the one that reconciles after an unknown end. */
+/** Runs the next revision and waits for the run to finish, including any reconcile runs after an unknown outcome. */
 export async function takeRun(kube: KubeClient, journey: Journey, revision: string): Promise<string> {
   const key = { apiVersion: IAC_API, kind: 'Workspace', namespace: NAMESPACE, name: journey.workspace };
   const change = [{ op: 'replace', path: '/spec/variables/0/value', value: revision }];
@@ -112,7 +108,7 @@ async function follow(kube: KubeClient, journey: Journey, name: string): Promise
       return phase;
     }
     if (Date.now() > deadline) throw new Error(`${name} is still ${phase} (${JSON.stringify(run?.status)})`);
-    // Also where the workspace applies by itself: what reconciles always waits for a person.
+    // A reconcile run always needs approval, even with autoApply.
     const waits = phase === 'apply_pending' && (journey.isApproved || name.endsWith('-reconcile'));
     if (waits && planDigest !== approved) {
       const answer = `${planDigest} ack=InDoubt,WorkspaceChanged`;

@@ -1,12 +1,12 @@
 /**
- * What resources really came to be: each notes the begin and the end of its creation outside the engine, with the plan that
- * asked for it. It knows nothing of Drover: the oracle.
+ * The test oracle, which is independent of Drover. Each resource records the start and end of its creation outside the
+ * engine, along with the plan that requested it.
  */
 import { readFile } from 'node:fs/promises';
 
-/** A creation that was begun. */
+/** A resource creation that has started. */
 export interface Creation {
-  /** Time of the plan, by the engine; one workspace makes no two plans in a second. */
+  /** The engine's plan timestamp. A workspace never creates two plans in the same second. */
   plan: string;
   revision: string;
   key: string;
@@ -16,7 +16,7 @@ export interface Creation {
 /** Keys of the resources of every workspace. */
 export const KEYS = ['a', 'b b/c', 'd'] as const;
 
-/** A configuration whose resources are all made anew when the revision changes. */
+/** A configuration whose resources are all recreated when the revision changes. */
 export const CONFIGURATION = `
 variable "revision" { type = string }
 resource "terraform_data" "thing" {
@@ -37,7 +37,6 @@ resource "terraform_data" "thing" {
 output "revision" { value = var.revision }
 `;
 
-/** Reads a ledger. */
 export async function readLedger(file: string): Promise<{ creations: Creation[]; twice: string[] }> {
   const text = await readFile(file, 'utf8').catch(() => '');
   const creations = new Map<string, Creation>();

@@ -1,4 +1,4 @@
-/** Faults under runs of Terraform: `npm run faults -- terraform --help`. */
+/** Fault injection for Terraform runs: `npm run faults -- terraform --help`. */
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { group, optional, setting } from '../../../runtime/options/option.js';
@@ -12,18 +12,18 @@ import { MOMENTS, VICTIMS } from './cells.js';
 import { runTerraformSession, type TerraformOutcome } from './session.js';
 
 const OPTIONS = group('Faults', {
-  seed: setting(count({ min: 0 }), '1', { means: 'what one seed has struck, the same seed strikes again' }),
-  faults: setting(count({ min: 1 }), '200', { means: 'faults in all' }),
-  only: optional(oneOf(...MOMENTS), { means: 'one moment', otherwise: 'all' }),
-  journeys: setting(count(), '4', { means: 'workspaces on their way at once' }),
-  seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
-  store: setting(oneOf('postgres', 'files'), 'postgres', { means: 'where drover-server keeps states' }),
-  'data-dir': optional(path, { means: 'where it is kept while it runs', otherwise: 'a temporary one' }),
+  seed: setting(count({ min: 0 }), '1', { means: 'random seed; the same seed injects the same faults' }),
+  faults: setting(count({ min: 1 }), '200', { means: 'total number of faults' }),
+  only: optional(oneOf(...MOMENTS), { means: 'inject faults only at this moment', otherwise: 'all' }),
+  journeys: setting(count(), '4', { means: 'number of concurrent workspaces' }),
+  seconds: setting(count(), '3600', { means: 'stop injecting faults after this many seconds' }),
+  store: setting(oneOf('postgres', 'files'), 'postgres', { means: 'where drover-server stores states' }),
+  'data-dir': optional(path, { means: 'data directory for the session', otherwise: 'a temporary directory' }),
 });
 
 const FAULTS: Program<typeof OPTIONS> = {
   name: 'faults terraform',
-  summary: `Runs of Terraform while their programs are killed: no state is lost, nothing is made twice under one plan.
+  summary: `Kills components during Terraform runs and checks that no state is lost and no plan creates a resource twice.
 Moments: ${MOMENTS.join(', ')}.
 Killed: ${VICTIMS.join(', ')}.`,
   options: OPTIONS,
@@ -75,9 +75,9 @@ function reportOf(
     `runs: ${Object.entries(ends)
       .map(([name, number]) => `${number} ${name}`)
       .join(', ')}`,
-    ...(missed.length > 0 ? [`${missed.length} faults found nothing to strike`] : []),
+    ...(missed.length > 0 ? [`${missed.length} faults were not injected`] : []),
     ...violations.map((violation) => `VIOLATION ${violation}`),
-    `${struck.length} faults struck ${total} runs in ${Math.round(seconds)} s: ${violations.length} violations (seed ${seed})`,
+    `${struck.length} faults injected into ${total} runs in ${Math.round(seconds)} s: ${violations.length} violations (seed ${seed})`,
     '',
   ].join('\n');
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { NewTask } from '../tasks.js';
 import { HOUR_MS, bytesOf, reasonOf, textOf, type StoreRig } from './store-rig.js';
 
-/** What a store does with tasks, wherever it is. */
+/** Run task tests for every store backend. */
 export function describeTasks(rig: StoreRig): void {
   describe('tasks', () => {
     const MINUTE_MS = 60_000;
@@ -17,7 +17,7 @@ export function describeTasks(rig: StoreRig): void {
     const statusOf = async (key: NewTask) => (await rig.store.tasks.task(key))?.status;
     const keepOutcomes = (text: string) => rig.store.contents.keep(rig.workspace, bytesOf(text));
 
-    it('have their row before a request leaves, and are called five times in two minutes at most [T10.3]', async () => {
+    it('are recorded before a request is sent, and are called at most five times within two minutes [T10.3]', async () => {
       const task = await newTask();
       expect(await rig.store.tasks.task(task)).toBeUndefined();
       for (const sends of [1, 2, 3, 4, 5]) {
@@ -39,7 +39,7 @@ export function describeTasks(rig: StoreRig): void {
       });
     });
 
-    it('are not called again once they have answered; what comes of the request later changes nothing [T10.3]', async () => {
+    it('are not called again once they have responded, and a late request outcome changes nothing [T10.3]', async () => {
       const task = await newTask();
       await rig.store.tasks.call(task);
       await rig.store.tasks.callback(task, { status: 'passed', message: 'fine' });
@@ -54,7 +54,7 @@ export function describeTasks(rig: StoreRig): void {
       expect((await rig.store.tasks.call(other)).mayLeave).toBe(false);
     });
 
-    it('are final once: the same again is well, another is refused, and outcomes count [T10.4]', async () => {
+    it('accept a repeat of their final result but reject a different status or different outcomes [T10.4]', async () => {
       const task = await newTask();
       expect(await reasonOf(rig.store.tasks.callback(task, { status: 'passed' }))).toBe('NotStored');
       await rig.store.tasks.call(task);
@@ -74,7 +74,7 @@ export function describeTasks(rig: StoreRig): void {
       expect(await textOf(rig.store.contents.read(rig.workspace, row!.outcomes!))).toBe('[2]');
     });
 
-    it('live by their heartbeats, to a bound; silence ends them, and it is said who was silent [T10.5]', async () => {
+    it('stay alive on heartbeats up to a limit, and time out with a message that names the task [T10.5]', async () => {
       const task = await newTask();
       await rig.store.tasks.call(task);
       await rig.store.tasks.acknowledge(task);
@@ -98,7 +98,7 @@ export function describeTasks(rig: StoreRig): void {
       rig.later(10 * MINUTE_MS - 1);
       expect(await statusOf(silent)).toBe('running');
       rig.later(1000);
-      // Whoever looks first: the time at which it was over counts.
+      // The end time is when the timeout expired, not when the task was first read afterward.
       expect(await rig.store.tasks.ofRun(silent.run)).toMatchObject([
         {
           status: 'timeout',
@@ -109,7 +109,7 @@ export function describeTasks(rig: StoreRig): void {
       expect(await reasonOf(rig.store.tasks.callback(silent, { status: 'running' }))).toBe('StageOver');
     });
 
-    it('of whom nobody knows whether they were called end too [T10.5]', async () => {
+    it('time out even if it is unknown whether they received the request [T10.5]', async () => {
       const task = await newTask({ timeoutMs: MINUTE_MS });
       await rig.store.tasks.call(task);
       rig.later(2 * MINUTE_MS);
@@ -118,7 +118,7 @@ export function describeTasks(rig: StoreRig): void {
       expect(await statusOf(task)).toBe('timeout');
     });
 
-    it('are cancelled, called or not, unless they have a result [T10.6]', async () => {
+    it('are canceled whether or not they were called, unless they have a result [T10.6]', async () => {
       const task = await newTask();
       const [called, passed] = [
         { ...task, id: 'taskrs-2' },
@@ -133,7 +133,7 @@ export function describeTasks(rig: StoreRig): void {
       expect(await reasonOf(rig.store.tasks.callback(called, { status: 'passed' }))).toBe('StageOver');
     });
 
-    it('are overridden where they have not passed, once, and keep their result [T10.6]', async () => {
+    it('can be overridden once if they did not pass, and keep their result [T10.6]', async () => {
       const task = await newTask();
       const override = () => rig.store.tasks.override(task, { by: 'ann', comment: 'seen' });
       expect(await reasonOf(override())).toBe('NotStored');
@@ -146,7 +146,7 @@ export function describeTasks(rig: StoreRig): void {
       expect(await rig.store.tasks.override(task, { by: 'bob', comment: 'too' })).toEqual(row);
     });
 
-    it('that have to pass hold back the permit and the apply, until they are overridden [T10.6]', async () => {
+    it('block the permit and the apply until they pass or are overridden, if they are mandatory [T10.6]', async () => {
       const { run, apply } = await rig.preparedApply();
       const scan: NewTask = { run, id: 'taskrs-1', stage: 'pre_apply', task: 'scan', ...times };
       const begin = async () =>
@@ -166,7 +166,7 @@ export function describeTasks(rig: StoreRig): void {
       expect(await permit()).toBe('done');
     });
 
-    it('end with their run, and go with it [T10.4] [T5.1]', async () => {
+    it('are canceled when their run finishes and deleted with it [T10.4] [T5.1]', async () => {
       const task = await newTask();
       await rig.store.tasks.call(task);
       await rig.store.tasks.callback(task, { status: 'running', outcomes: await keepOutcomes('[]') });

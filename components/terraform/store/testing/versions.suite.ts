@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { NewState } from '../versions.js';
 import { FREE, HOUR_MS, reasonOf, textOf, type StoreRig } from './store-rig.js';
 
-/** What a store does with versions, wherever it is. */
+/** State version tests for every store backend. */
 export function describeVersions(rig: StoreRig): void {
   describe('versions', () => {
-    it('a content becomes final once, and is read back; the newest three beside it stay a day [T8.4] [T8.6] [T9.3]', async () => {
+    it('finalizes a version once and reads it back, and keeps the latest three for a day [T8.4] [T8.6] [T9.3]', async () => {
       const { apply } = await rig.startedApply();
       for (const serial of [1, 2, 3, 4, 5])
         await rig.store.versions.addTemp(rig.workspace, apply, await rig.stateOf(serial));
@@ -33,7 +33,7 @@ export function describeVersions(rig: StoreRig): void {
       expect(await textOf(rig.store.versions.read(rig.workspace, newest!))).toBe('state 5');
     });
 
-    it('another lineage and a lower serial are refused, equal bytes are one version [T8.4]', async () => {
+    it('rejects a different lineage or a lower serial, and stores identical bytes as one version [T8.4]', async () => {
       const { apply } = await rig.startedApply();
       const { content } = await rig.store.versions.addTemp(rig.workspace, apply, await rig.stateOf(3));
       await rig.store.versions.addTemp(rig.workspace, apply, await rig.stateOf(3));
@@ -45,7 +45,7 @@ export function describeVersions(rig: StoreRig): void {
       expect(await rig.store.versions.list(rig.workspace)).toHaveLength(1);
     });
 
-    it('of an apply that has not begun, or of a plan, none is taken [T8.4]', async () => {
+    it('rejects a state from a plan or from an apply that has not started [T8.4]', async () => {
       const { run, apply } = await rig.preparedApply();
       expect(await reasonOf(rig.store.versions.addTemp(rig.workspace, apply, await rig.stateOf(1)))).toBe(
         'BadRequest',
@@ -56,7 +56,7 @@ export function describeVersions(rig: StoreRig): void {
       );
     });
 
-    it('what a released operation brings is late: kept aside 30 days, never the newest [T7.5]', async () => {
+    it('keeps a late state from a released operation for 30 days, but never as the latest [T7.5]', async () => {
       const { apply, turn } = await rig.startedApply();
       const first = await rig.store.versions.addTemp(rig.workspace, apply, await rig.stateOf(1));
       await rig.store.versions.makeFinal(rig.workspace, apply, first.content.digest);
@@ -75,7 +75,7 @@ export function describeVersions(rig: StoreRig): void {
       expect(await rig.store.versions.list(rig.workspace)).toHaveLength(1);
     });
 
-    it('a person stores under the lock alone: a higher serial, or equal bytes [T9.2]', async () => {
+    it('accepts a user\'s state only under the lock, with a higher serial or identical bytes [T9.2]', async () => {
       const by = { lock: 'i', user: 'u' };
       const add = async (state: NewState, how = by) =>
         reasonOf(rig.store.versions.addByPerson(rig.workspace, how, state));
@@ -90,7 +90,7 @@ export function describeVersions(rig: StoreRig): void {
       expect(await rig.store.versions.list(rig.workspace)).toHaveLength(1);
     });
 
-    it('a hundred final ones are kept [T9.3]', async () => {
+    it('keeps 100 final versions [T9.3]', async () => {
       await rig.store.slots.lock(rig.workspace, { id: 'i', info: '{}', user: 'u', mayMend: false });
       for (let serial = 1; serial <= 103; serial += 1)
         await rig.store.versions.addByPerson(
