@@ -1,4 +1,6 @@
-/** The cloud behind the provider of the tests. It knows nothing of Drover, so it is the oracle of what exists. */
+/**
+ * The fake cloud behind the test provider. It is independent of Drover, so it is the oracle for which resources exist.
+ */
 import { EventEmitter, once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -12,24 +14,24 @@ interface Thing {
 }
 
 /**
- * A counter server. The name of a thing says how its creation goes: `slow` exists at once but is answered only after
- * `release`; `bad` is refused, with its value in the error; `huge` has 8 MiB.
+ * A counter server. A resource's name controls its creation: `slow` exists immediately, but the response waits for
+ * `release`; `bad` is rejected, with its value in the error; `huge` is 8 MiB.
  */
 export interface Counter {
-  /** What exists, by id. A change of it is drift. */
+  /** Existing resources by ID. Modify them to cause drift. */
   things: Map<string, Thing>;
-  /** Names of all that was ever created, in order. */
+  /** Names of all resources ever created, in order. */
   created: string[];
-  /** The blocks by which a configuration uses this server. */
+  /** The HCL blocks that point a configuration at this server. */
   header: string;
-  /** Answers the slow creations, and those that come. */
+  /** Completes pending and future `slow` creations. */
   release: () => void;
   close: () => void;
 }
 
 const HUGE_BYTES = 8 * 1024 ** 2;
 
-/** Starts one on loopback. */
+/** Starts a counter server on the loopback interface. */
 export async function startCounter(): Promise<Counter> {
   const things = new Map<string, Thing>();
   const created: string[] = [];
@@ -80,10 +82,10 @@ provider "counter" { url = "http://127.0.0.1:${(server.address() as AddressInfo)
 }
 
 /**
- * A resource of the provider.
+ * Returns the HCL for a resource of the test provider.
  *
- * @param options.value an expression
- * @param options.after label of the resource that it waits for
+ * @param options.value an HCL expression
+ * @param options.after label of the resource that it depends on
  */
 export const thing = (
   label: string,

@@ -1,4 +1,4 @@
-/** Gives the worker of a stack both engines and the provider of the tests. */
+/** Sets up a stack's worker with both engines and the test provider. */
 import { execFile } from 'node:child_process';
 import { cp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import { buildOpenTofu } from '../../local/binaries.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
 import { heal, stop } from '../support/parts.js';
 
-/** Builds what is missing, which takes minutes the first time, and starts the worker anew. */
+/** Builds anything that is missing, which takes minutes the first time, and restarts the worker. */
 export async function prepareEngines(): Promise<void> {
   const { engines } = await findEngines(process.env);
   if (!engines.some(({ name }) => name === 'opentofu'))
@@ -19,7 +19,10 @@ export async function prepareEngines(): Promise<void> {
   await heal({}, { DROVER_IAC_CLI_CONFIG: cliConfig });
 }
 
-/** Builds the provider into a filesystem mirror, as 1.0.0 and 2.0.0. @returns the CLI configuration that names it */
+/**
+ * Builds the provider into a filesystem mirror as versions 1.0.0 and 2.0.0.
+ * @returns the path of a CLI configuration file that uses the mirror
+ */
 async function buildMirror(): Promise<string> {
   const mirror = join(tmpdir(), 'providers');
   const { os, arch } = goTarget();
@@ -33,7 +36,7 @@ async function buildMirror(): Promise<string> {
       env: { ...process.env, CGO_ENABLED: '0' },
     },
   ).catch((error: Error) => {
-    throw new Error(`the provider of the tests cannot be built; it needs Go: ${error.message}`);
+    throw new Error(`cannot build the test provider, which requires Go: ${error.message}`);
   });
   await cp(join(versions, '1.0.0'), join(versions, '2.0.0'), { recursive: true });
   const file = join(mirror, 'mirror.tfrc');

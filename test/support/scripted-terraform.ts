@@ -1,7 +1,7 @@
 /**
- * Workers on the real Temporal server whose activities for Terraform runs follow a script: for tests of what the workflows do
- * with answers, not of how the answers come about. The slot of a workspace and the records of operations behave as those of
- * the server do.
+ * Workers on a real Temporal server with scripted Terraform activities. Use them to test how the workflows handle
+ * activity results, not how the results are produced. The workspace slot and the operation records behave as they do in
+ * drover-server.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -70,18 +70,21 @@ import type {
 import type { TfRunUpdate, TfWorkspaceUpdate } from '../../workflows/terraform/contract-updates.js';
 import { quietWorkers } from './scripted.js';
 
-/** How the activities of one run answer. What is left out goes well. */
+/** Scripts the activities of one run. Anything that is not scripted succeeds. */
 export interface TfScript {
   pin?: Partial<PinSummary>;
-  /** Who says that it is its turn: the test itself, or the workspace that runs. Default: the bridge, at once. */
+  /**
+   * Who grants the run its turn: the test or a running workspace workflow. By default, the bridge grants it
+   * immediately.
+   */
   turn?: 'test' | 'workspace';
   grant?: () => GrantAnswer | undefined;
   release?: () => never;
   fetch?: () => Promise<FetchAnswer>;
   start?: (operation: string, attempt: number) => StartAnswer | undefined;
-  /** Operations that the test itself leads; all others end well at once. */
+  /** Operations that the test drives itself. All others succeed immediately. */
   held?: string[];
-  /** How operations end that are not held, by their last words, such as `plan-1`. */
+  /** Results of the operations that are not held, by ID suffix, such as `plan-1`. */
   ends?: Record<string, Partial<OperationEndNews>>;
   tasks?: (stage: TaskStage, task: string) => TaskResult['status'];
   permit?: 'permitted' | 'waits';
@@ -97,18 +100,17 @@ export interface TfRecording {
   finish?: TfRunUpdate;
 }
 
-/** An operation as the server would have it. */
+/** An operation as the server would record it. */
 export interface ScriptedOperation {
   id: string;
   news: OperationNews;
-  /** Whether its runner gives no sign of life any more: since the sign that was said last. */
+  /** Whether its runner has stopped sending heartbeats since the last reported one. */
   isSilent: boolean;
-  /** Says something new of it. */
+  /** Updates the operation's record. */
   say: (part: Partial<OperationNews>) => void;
   end: (end: Partial<OperationEndNews>) => void;
 }
 
-/** A run of a script. */
 export interface ScriptedTfRun {
   uid: string;
   handle: WorkflowHandle;
@@ -116,34 +118,34 @@ export interface ScriptedTfRun {
   script: TfScript;
   result: () => Promise<TfRunResult>;
   request: (id: string) => Promise<RequestOutcome>;
-  /** By its last words, such as `apply`; waits until it is there. */
+  /** Waits for the operation with this ID suffix, such as `apply`. */
   operation: (name: string) => Promise<ScriptedOperation>;
-  /** Waits until the run has told something. */
+  /** Waits until the run's merged updates satisfy `test`. */
   until: (what: string, test: (whole: TfRunUpdate) => boolean) => Promise<TfRunUpdate>;
 }
 
-/** A workspace, with the slot that the server would keep. */
+/** A workspace, including the slot that the server would store. */
 export interface ScriptedWorkspace {
   uid: string;
   name: string;
   handle: () => WorkflowHandle;
   slot: WorkspaceFound['slot'];
   found: Pick<WorkspaceFound, 'blocked' | 'state' | 'lastDriftCheck' | 'lost'>;
-  /** Runs that are not over, by uid. */
+  /** Unfinished runs by UID. */
   runs: Map<string, QueuedRun>;
   updates: TfWorkspaceUpdate[];
   events: string[];
   closed?: (run: string) => 'closed' | 'alive' | 'over';
   /** How runs were settled. */
   ends: TfSettleResult[];
-  /** Its runs were pinned to. */
+  /** The former workspace that its runs were pinned to. */
   former?: FormerWorkspace;
   startEpoch: (epoch: number, desired?: Partial<WorkspaceDesired>) => Promise<void>;
   desire: (generation: number, desired: Partial<WorkspaceDesired>) => Promise<void>;
   retire: () => Promise<void>;
 }
 
-/** Times that no test waits for. */
+/** Short intervals, so that tests do not have to wait. */
 export const FAST: Partial<TfTimes> = {
   enqueue: 2000,
   hostSilent: 1500,
@@ -172,7 +174,7 @@ const FACTS: PlanFacts = {
   driftedCount: 0,
 };
 
-/** The end of a plan. */
+/** Builds the result of a successful plan. */
 export const planned = (facts: Partial<PlanFacts> = {}, digest = 'd1gest'): OperationEndNews => {
   const whole = { ...FACTS, ...facts };
   return {
@@ -186,11 +188,11 @@ export const planned = (facts: Partial<PlanFacts> = {}, digest = 'd1gest'): Oper
     inDoubtCount: 0,
   };
 };
-/** Another end of a plan. */
+/** Builds a plan result with the given verdict. */
 export const planEnd = (verdict: PlanVerdict): Partial<OperationEndNews> => ({
   verdict: { kind: 'plan', verdict },
 });
-/** The end of an apply. */
+/** Builds an apply result with the given verdict. */
 export const applyEnd = (verdict: ApplyVerdict, extra: Partial<OperationEndNews> = {}): OperationEndNews => ({
   verdict: { kind: 'apply', verdict },
   inDoubt: [],
@@ -220,7 +222,7 @@ const PIN: PinSummary = {
   triggers: [],
 };
 
-/** A task of a pin. */
+/** Builds a run task as it appears in a pin. */
 export const pinnedTask = (
   name: string,
   stage: TaskStage,
@@ -244,7 +246,7 @@ type BridgeActivities = TfRunBridgeActivities &
 const HOST = 'host-1';
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** What the tests lead. */
+/** The handle through which tests drive the scripted workers. */
 export interface ScriptedTerraform {
   client: Client;
   cluster: string;
@@ -268,7 +270,6 @@ interface Life {
   sequence: number;
 }
 
-/** Starts the workers. */
 export async function startScriptedTerraform(address: string, namespace: string): Promise<ScriptedTerraform> {
   quietWorkers();
   const cluster = randomUUID().slice(0, 8);
@@ -410,7 +411,7 @@ function scriptedRun(handle: WorkflowHandle, { recording, script, operations, se
   };
 }
 
-/** All that a run has told, each section as it was told last; of events all. */
+/** Merges a run's updates, keeping the latest value of each section and all events. */
 export function wholeOf({ updates, finish }: TfRecording): TfRunUpdate {
   const all = [...updates, ...(finish === undefined ? [] : [finish])];
   const events = new Map(all.flatMap((update) => (update.events ?? []).map((event) => [event.key, event])));
@@ -545,7 +546,7 @@ function mainActivities({ of, record }: Common): Omit<Activities, keyof EntityAc
   };
 }
 
-/** A sign of life that is older is the last one. */
+/** Reporting a heartbeat older than this marks the runner as silent. */
 const LONG_AGO_MS = 30_000;
 
 function makeOperation(id: string): ScriptedOperation {
@@ -582,7 +583,7 @@ function makeOperation(id: string): ScriptedOperation {
   return made;
 }
 
-/** The runner has passed its fence. */
+/** The update for a runner that has passed its fence and started the operation. */
 export const begun = (): Partial<OperationNews> => ({
   state: 'started',
   heartbeatAt: new Date().toISOString(),
@@ -747,7 +748,7 @@ function makeWorkspace(options: { client: Client; cluster: string; taskQueue: st
         taskQueue,
         args: [input],
       });
-      // By its id alone: it continues as new.
+      // Address it by workflow ID only, because it continues as new.
       handle = client.workflow.getHandle(started.workflowId);
     },
     desire: (generation, desired) =>

@@ -1,4 +1,6 @@
-/** Terraform runs from end to end, on whichever engine this machine has: an approved apply, and one that outlives a crash. */
+/**
+ * End-to-end Terraform runs on whichever engine is installed: an approved apply, and an apply that survives a crash.
+ */
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** One session on runs of Terraform: workspaces on their way, faults, what came of it (T16). */
+/** A Terraform fault session: runs workspace scenarios, injects faults and checks the outcome (T16). */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,30 +15,28 @@ import { KEYS, readLedger } from './ledger.js';
 import { openSite, type Site } from './site.js';
 import { createStriker, type Struck } from './striker.js';
 
-/** What a session is told. */
+/** Session options. */
 export interface TerraformSession {
   dataDir: string;
   store: 'files' | 'postgres';
   seed: number;
   faults: number;
-  /** Only at this moment. */
+  /** Injects faults only at this moment. */
   only?: Moment | undefined;
-  /** Workspaces on their way at once. */
+  /** Number of concurrent workspaces. */
   journeys: number;
-  /** No fault strikes after so many seconds. */
+  /** No faults are injected after this many seconds. */
   seconds: number;
 }
 
-/** What came of it. */
 export interface TerraformOutcome {
   struck: readonly Struck[];
   missed: readonly Cell[];
   violations: string[];
-  /** How many runs ended how. */
+  /** Number of runs by final phase and reason. */
   ends: Record<string, number>;
 }
 
-/** Runs a session. */
 export async function runTerraformSession(
   session: TerraformSession,
   log: (line: string) => void,
@@ -108,7 +106,7 @@ export async function runTerraformSession(
   }
 }
 
-/** Run after run while faults strike; then one more in peace, which has to come to a good end. */
+/** Starts one run after another while faults are injected, then a final run without faults, which must succeed. */
 async function travel(site: Site, journey: Journey, isOpen: () => boolean): Promise<void> {
   await begin(site.kube, journey);
   let round = 0;
@@ -119,14 +117,14 @@ async function travel(site: Site, journey: Journey, isOpen: () => boolean): Prom
   for (let peaceful = 0; peaceful < 2; peaceful += 1) {
     round += 1;
     const phase = await takeRun(site.kube, journey, `r${round}`);
-    // The last fault may still have hit the first of them.
+    // The last fault may still have hit the first attempt.
     if (phase === 'applied') return;
     await sleep(2000);
   }
-  throw new Error('its last run, in peace, did not end applied');
+  throw new Error('the final run, without faults, did not reach phase applied');
 }
 
-/** What must hold of a workspace in the end. */
+/** Checks a workspace's invariants at the end of the session. */
 async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journey): Promise<string[]> {
   const violations: string[] = [];
   const { creations, twice } = await readLedger(ledger);
@@ -136,7 +134,7 @@ async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journ
   );
   const own = runs.items.filter(({ spec }) => spec.workspaceRef.name === workspace);
   for (const run of own) if (!isOver(run)) violations.push(`${run.metadata.name} never ended`);
-  // Made, and made again under another plan although nobody said that it was in doubt: the state had forgotten it.
+  // A resource that another plan created again, without its being reported as in doubt, was lost from the state.
   const doubted = new Set(
     own.flatMap(({ metadata, status }) => {
       const [revision] = metadata.name.slice(workspace.length + 1).split('-');
@@ -148,7 +146,7 @@ async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journ
     const thing = `${revision} ${key}`;
     if (done.has(thing) && !doubted.has(`${revision} terraform_data.thing[${JSON.stringify(key)}]`))
       violations.push(
-        `${workspace}: ${thing} was made by plan ${done.get(thing)} and forgotten before ${plan}`,
+        `${workspace}: ${thing} was created by plan ${done.get(thing)} and lost from the state before ${plan}`,
       );
     if (isDone) done.set(thing, plan);
   }
@@ -160,7 +158,7 @@ async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journ
       ({ stage, status }) => stage !== 'post_apply' && status === 'passed',
     );
     if (run.status?.phase === 'applied' && passed?.length !== 3)
-      violations.push(`${run.metadata.name} was applied without its gates`);
+      violations.push(`${run.metadata.name} was applied without passing its run tasks`);
   }
   violations.push(...(await judgeState(site, workspace, ended.length)));
   return violations;

@@ -1,4 +1,4 @@
-/** The system under test: the embedded default on disk, as an operator has it, and what its host shows of operations. */
+/** The system under test: a persistent local environment, plus the operation directories on its host. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { isAlive, readState } from '../../../local/state.js';
 import { startPostgres } from '../../terraform/support/own-postgres.js';
 import type { Victim } from './cells.js';
 
-/** What an operation's folder shows. */
+/** An operation's progress, as read from its directory. */
 export interface OperationSeen {
   id: string;
   runner?: number;
@@ -21,20 +21,22 @@ export interface OperationSeen {
   hasResult: boolean;
 }
 
-/** A system that runs. */
 export interface Site {
   kube: KubeClient;
   server: { url: string; token: string };
-  /** All operations that are in the work folder. */
+  /** Lists the operations in the work directory. */
   operations(): Promise<OperationSeen[]>;
-  /** Kills a program of the installation. @returns false where it does not run just now */
+  /**
+   * Kills a component.
+   * @returns false if it is not currently running
+   */
   kill(victim: Exclude<Victim, 'runner' | 'engine'>): Promise<boolean>;
-  /** Starts again what has died; one call at a time. */
+  /** Restarts dead components. Calls are serialized. */
   heal(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Looks more often than usual, so that what a fault leaves is mended while the harness watches. */
+/** Shorter intervals than the defaults, so that the bridge repairs the effects of a fault during the session. */
 const BRIDGE_ENV = {
   DROVER_SILENCE: '10s',
   DROVER_RESYNC: '15s',
@@ -42,10 +44,9 @@ const BRIDGE_ENV = {
   DROVER_ORPHAN_CONFIRM: '5s',
 };
 
-/** PostgreSQL starts only once the sessions of the one that was killed have ended. */
+/** PostgreSQL can restart only after the killed server's sessions have ended. */
 const STORE_AWAY_MS = 1500;
 
-/** Brings a system up. */
 export async function openSite({
   dataDir,
   store,
@@ -87,7 +88,7 @@ export async function openSite({
       }
       const record = (await readState(paths.state))?.processes[victim === 'store' ? 'server' : victim];
       if (record === undefined || !kill(record.pid)) return false;
-      // What is started again while its forerunner is only about to go finds it running.
+      // Wait for the process to exit, or the restart would find it still running.
       while (await isAlive(record)) await sleep(20);
       return true;
     },
@@ -104,7 +105,10 @@ export async function openSite({
   };
 }
 
-/** Ends a process with no chance to say goodbye. @returns false where there is none */
+/**
+ * Sends SIGKILL.
+ * @returns false if the process does not exist
+ */
 export function kill(pid: number): boolean {
   try {
     process.kill(pid, 'SIGKILL');

@@ -1,4 +1,7 @@
-/** Strikes where runs have just come to: looks at them many times a second, and kills what the next cell says. */
+/**
+ * Polls the runs many times per second. When a run reaches a new moment, kills the process named by the next matching
+ * cell.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TASK_STAGES } from '../../../api/terraform/schema/common.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
@@ -7,13 +10,12 @@ import { nameOf, type Cell, type Moment } from './cells.js';
 import { isOver } from './journey.js';
 import { kill, type OperationSeen, type Site } from './site.js';
 
-/** A fault that has struck. */
 export interface Struck {
   cell: Cell;
   run: string;
 }
 
-/** Strikes until told to stop. */
+/** Injects faults until the signal aborts. */
 export interface Striker {
   readonly struck: readonly Struck[];
   readonly pending: readonly Cell[];
@@ -21,12 +23,12 @@ export interface Striker {
 }
 
 const LOOK_MS = 30;
-/** What is told after a step takes about as long as this. */
+/** Roughly how long it takes for a step to be reported to other components. */
 const MOMENT_LATER_MS = 250;
-/** Between two strikes, so that what one has left is seen before the next. */
+/** Pause between faults, so that the effects of one are observed before the next. */
 const REST_MS = 500;
 
-/** @param options.cells in the order in which they are wanted; each strikes once */
+/** @param options.cells in order of preference; each is injected once */
 export function createStriker(options: {
   site: Site;
   runs: () => readonly TerraformRun[];
@@ -39,7 +41,7 @@ export function createStriker(options: {
   const struck: Struck[] = [];
   const seen = new Set<string>();
 
-  /** Moments that a run has come to since the last look. */
+  /** Returns the moments that a run has reached since the last poll. */
   function news(run: TerraformRun, operations: readonly OperationSeen[]): Moment[] {
     const uid = run.metadata.uid ?? '';
     return momentsOf(run, operations).filter((moment) => {
@@ -79,8 +81,8 @@ export function createStriker(options: {
         const [cell] = pending.splice(hit.index, 1) as [Cell];
         if (await strike(cell, hit.run, operations)) {
           struck.push({ cell, run: hit.run.metadata.name });
-          log(`struck ${nameOf(cell)} of ${hit.run.metadata.name}; ${pending.length} to come`);
-          await site.heal().catch((error: unknown) => log(`mending: ${String(error)}`));
+          log(`injected ${nameOf(cell)} into ${hit.run.metadata.name}; ${pending.length} remaining`);
+          await site.heal().catch((error: unknown) => log(`restart failed: ${String(error)}`));
           await sleep(REST_MS);
         } else pending.push(cell);
       }

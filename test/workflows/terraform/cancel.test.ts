@@ -1,4 +1,4 @@
-/** Cancel, interrupt and kill of a Terraform run, in each phase (T15). */
+/** Canceling, interrupting and killing a Terraform run in each phase (T15). */
 import { CancelledFailure, Context } from '@temporalio/activity';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import {
@@ -22,23 +22,23 @@ const CANCEL = () => ({ kind: 'cancel', user: 'ann', interrupt: false }) as cons
 const isAt = (run: ScriptedTfRun, stage: string) =>
   run.until(`it is at ${stage}`, ({ progress }) => progress?.stage === stage);
 
-describe.concurrent('a cancel', () => {
-  it('in the queue ends the run at once, and it leaves [T15.1]', async ({ expect }) => {
+describe.concurrent('canceling a run', () => {
+  it('ends a queued run immediately and removes it from the queue [T15.1]', async ({ expect }) => {
     const run = await scripted.run({ turn: 'test' });
-    await run.until('it asks', () => run.recording.events.includes('enqueue'));
+    await run.until('the run is enqueued', () => run.recording.events.includes('enqueue'));
     await run.handle.signal('cancel', { reason: 'wrong', requestedBy: 'ann' });
     expect(await run.result()).toMatchObject({ phase: 'cancelled', message: 'cancelled by ann: wrong' });
     expect(run.recording.events).toEqual(['enqueue', 'leave']);
   });
 
-  it('while tasks are asked ends them, and the run [T15.1]', async ({ expect }) => {
+  it('cancels its running tasks and ends the run [T15.1]', async ({ expect }) => {
     const run = await scripted.run({
       pin: { tasks: [pinnedTask('scan', 'pre_plan')] },
       tasks: () => 'running',
       confirm: CANCEL,
     });
     await isAt(run, 'pre_plan_run_tasks');
-    await run.until('the task is asked', () => run.recording.events.includes('ask scan pre_plan'));
+    await run.until('the task is called', () => run.recording.events.includes('ask scan pre_plan'));
     expect(await run.request('1')).toMatchObject({ kind: 'done' });
     expect(await run.result()).toMatchObject({ phase: 'cancelled', reason: 'Cancelled' });
     expect(run.recording.events).toContain('cancel tasks pre_plan');
@@ -46,7 +46,7 @@ describe.concurrent('a cancel', () => {
     expect(run.recording.events).not.toContain('start plan-1');
   });
 
-  it('while it waits for an approval discards the plan [T15.1]', async ({ expect }) => {
+  it('discards a plan that is waiting for approval [T15.1]', async ({ expect }) => {
     const run = await scripted.run();
     await isAt(run, 'apply_pending');
     await run.handle.cancel();
@@ -55,7 +55,7 @@ describe.concurrent('a cancel', () => {
     expect(run.recording.events).not.toContain('start apply');
   });
 
-  it('while it fetches lets go of that [T15.2]', async ({ expect }) => {
+  it('cancels a fetch in progress [T15.2]', async ({ expect }) => {
     const run = await scripted.run({
       fetch: async () => {
         const { cancellationSignal, heartbeat } = Context.current();
@@ -63,7 +63,7 @@ describe.concurrent('a cancel', () => {
           heartbeat();
           await new Promise((resolve) => setTimeout(resolve, 50));
         }
-        throw new CancelledFailure('let go');
+        throw new CancelledFailure('canceled');
       },
     });
     await isAt(run, 'fetching');
@@ -71,7 +71,7 @@ describe.concurrent('a cancel', () => {
     expect(await run.result()).toMatchObject({ phase: 'cancelled' });
   });
 
-  it('revokes a plan that has not begun [T15.2]', async ({ expect }) => {
+  it('revokes a plan that has not started [T15.2]', async ({ expect }) => {
     const run = await scripted.run({ held: ['plan-1'] });
     await run.operation('plan-1');
     await run.handle.signal('cancel');
@@ -80,7 +80,7 @@ describe.concurrent('a cancel', () => {
     expect(run.recording.events).not.toContain('interrupt plan-1');
   });
 
-  it('does not wait for a host that never takes the plan [T15.2]', async ({ expect }) => {
+  it('does not wait for a host that never accepts the plan [T15.2]', async ({ expect }) => {
     const run = await scripted.run({ start: () => ({ kind: 'full', message: 'two engines run here' }) });
     const { progress } = await run.until(
       'the host is full',
@@ -91,7 +91,7 @@ describe.concurrent('a cancel', () => {
     expect(await run.result()).toMatchObject({ phase: 'cancelled' });
   });
 
-  it('interrupts a plan that has begun, and kills it where it does not end [T15.2]', async ({ expect }) => {
+  it('interrupts a running plan, and kills it if it does not stop [T15.2]', async ({ expect }) => {
     const run = await scripted.run({ held: ['plan-1'] });
     const plan = await run.operation('plan-1');
     plan.say({ ...begun(), step: 'planning' });
@@ -108,7 +108,7 @@ describe.concurrent('a cancel', () => {
     ]);
   });
 
-  it('revokes an apply that is only being prepared [T15.2]', async ({ expect }) => {
+  it('revokes an apply that is still being prepared [T15.2]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
     const apply = await run.operation('apply');
     apply.say({ step: 'restoring_plan' });
@@ -118,21 +118,21 @@ describe.concurrent('a cancel', () => {
     expect(run.recording.events).toContain('revoke apply: revoked');
   });
 
-  it('that an apply has outrun is not carried out [T15.2] [T15.3]', async ({ expect }) => {
+  it('has no effect if the apply starts first [T15.2] [T15.3]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
     const apply = await run.operation('apply');
     apply.say({ ...begun(), step: 'restoring_plan' });
     await isAt(run, 'restoring_plan');
     await run.handle.signal('cancel');
     await run.until(
-      'it says so',
+      'a CancelNeedsInterrupt event',
       ({ events }) => events?.some(({ reason }) => reason === 'CancelNeedsInterrupt') === true,
     );
     apply.end(applyEnd({ phase: 'applied' }));
     expect(await run.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('while the engine applies is not carried out; an interrupt is, and is told where it takes long [T15.3] [T7.7]', async ({
+  it('requires an interrupt during an apply, and notifies if the engine is slow to stop [T15.3] [T7.7]', async ({
     expect,
   }) => {
     const contexts: unknown[] = [];
@@ -153,7 +153,7 @@ describe.concurrent('a cancel', () => {
     expect(await run.request('interrupt')).toMatchObject({ kind: 'done' });
     apply.say({ isInterrupted: true });
     await run.until('it is stuck', ({ progress }) => progress?.waiting?.reason === 'Stuck');
-    await run.until('somebody is told', () =>
+    await run.until('a notification is sent', () =>
       run.recording.events.includes('tell ops attention_required Stuck'),
     );
     expect(await run.request('kill')).toMatchObject({ kind: 'done' });
@@ -167,7 +167,7 @@ describe.concurrent('a cancel', () => {
     expect(run.recording.events.filter((event) => event.startsWith('tell ops'))).toHaveLength(1);
   });
 
-  it('is not needed where applyTimeout has interrupted the engine: it is told where that takes long [T7.7]', async ({
+  it('is not needed after applyTimeout interrupts the engine, and a slow stop is reported [T7.7]', async ({
     expect,
   }) => {
     const run = await scripted.run({ pin: { autoApply: true, applyTimeoutMs: 300 }, held: ['apply'] });
@@ -178,7 +178,7 @@ describe.concurrent('a cancel', () => {
     expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'ApplyTimeout' });
   });
 
-  it('while the state is saved is only recorded [T15.4]', async ({ expect }) => {
+  it('is only recorded while the state is being saved [T15.4]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'], confirm: CANCEL });
     const apply = await run.operation('apply');
     apply.say({ ...begun(), step: 'saving_state' });

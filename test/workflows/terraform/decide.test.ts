@@ -1,4 +1,4 @@
-/** What persons and tasks decide about a Terraform run: approvals, gates, overrides. */
+/** Decisions by users and run tasks about a Terraform run: approvals, gates and overrides. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import type { ConfirmedRequest } from '../../../workflows/terraform/contract-bridge.js';
 import { pinnedTask, planned, startScriptedTerraform, wholeOf } from '../../support/scripted-terraform.js';
@@ -20,11 +20,11 @@ const said = (answer: 'approve' | 'reject', user: string, permitted: boolean): C
   permitted,
 });
 const isPending = (run: ScriptedTfRun) =>
-  run.until('it waits for an approval', ({ progress }) => progress?.phase === 'apply_pending');
+  run.until('the run is waiting for approval', ({ progress }) => progress?.phase === 'apply_pending');
 const short = { quorum: 1, timeoutMs: 4000 };
 
 describe.concurrent('an approval', () => {
-  it('counts once enough have approved [T6.4]', async ({ expect }) => {
+  it('takes effect once the quorum is reached [T6.4]', async ({ expect }) => {
     const run = await scripted.run({
       pin: { approval: { quorum: 2, timeoutMs: 120_000 } },
       confirm: (id) => said('approve', id, id === 'cid'),
@@ -34,16 +34,16 @@ describe.concurrent('an approval', () => {
       kind: 'done',
       message: expect.stringContaining('others'),
     });
-    await run.until('it is shown', ({ answers }) => answers?.[0]?.user === 'bob');
+    await run.until('the approval is reported', ({ answers }) => answers?.[0]?.user === 'bob');
     expect(run.recording.events).not.toContain('start apply');
-    // The bridge repeats a request until it has heard the answer.
+    // The bridge repeats a request until it receives the response.
     expect(await run.request('bob')).toMatchObject({ kind: 'done' });
     await run.request('cid');
     expect(await run.result()).toMatchObject({ phase: 'applied' });
     expect(wholeOf(run.recording).answers).toMatchObject([{ user: 'bob' }, { user: 'cid' }]);
   });
 
-  it('of another plan moves nothing, nor does one that nobody has recorded [T6.5] [T1.8]', async ({
+  it('has no effect if it is for another plan or was not recorded [T6.5] [T1.8]', async ({
     expect,
   }) => {
     const run = await scripted.run({
@@ -61,7 +61,7 @@ describe.concurrent('an approval', () => {
     expect(run.recording.events).not.toContain('start apply');
   });
 
-  it('is refused by one who rejects [T6.4]', async ({ expect }) => {
+  it('is denied by a single rejection [T6.4]', async ({ expect }) => {
     const run = await scripted.run({ confirm: () => said('reject', 'bob', false) });
     await isPending(run);
     await run.request('1');
@@ -73,7 +73,7 @@ describe.concurrent('an approval', () => {
     expect(run.recording.events).toContain('slot free');
   });
 
-  it('that nobody gives cancels the run, and is told [T6.4] [T11.1]', async ({ expect }) => {
+  it('that times out cancels the run and sends notifications [T6.4] [T11.1]', async ({ expect }) => {
     const run = await scripted.run({
       pin: {
         approval: short,
@@ -82,12 +82,12 @@ describe.concurrent('an approval', () => {
     });
     expect(await run.result()).toMatchObject({ phase: 'cancelled', reason: 'ApprovalTimeout' });
     await run.until(
-      'both are told',
+      'both notifications are sent',
       () => run.recording.events.filter((event) => event.startsWith('tell')).length === 2,
     );
   });
 
-  it('that comes before the plan, or after the decision, does not count [T6.5]', async ({ expect }) => {
+  it('does not count before the plan or after the decision [T6.5]', async ({ expect }) => {
     const run = await scripted.run({ turn: 'test', confirm: () => said('approve', 'bob', true) });
     expect(await run.request('early')).toMatchObject({ kind: 'refused', reason: 'NotApplyPending' });
     await run.handle.signal('granted', {});
@@ -97,7 +97,7 @@ describe.concurrent('an approval', () => {
     expect(wholeOf(run.recording).answers).toHaveLength(1);
   });
 
-  it('is asked to acknowledge what the plan creates of that which is in doubt [T8.9]', async ({ expect }) => {
+  it('must acknowledge the in-doubt resources that the plan creates [T8.9]', async ({ expect }) => {
     let doubted: string[] | undefined;
     const run = await scripted.run({
       pin: { inDoubt: ['a.one', 'a.two', 'a.gone'], approval: short },
@@ -114,7 +114,7 @@ describe.concurrent('an approval', () => {
 });
 
 describe.concurrent('a task', () => {
-  it('of each stage is asked before what it guards [T10.6]', async ({ expect }) => {
+  it('is called before the step that its stage guards [T10.6]', async ({ expect }) => {
     const run = await scripted.run({
       pin: {
         autoApply: true,
@@ -149,7 +149,7 @@ describe.concurrent('a task', () => {
   });
 
   it.for(['failed', 'error', 'timeout', 'unreachable', 'cancelled'] as const)(
-    'that is mandatory and %s ends the run [T10.6]',
+    'fails the run if it is mandatory and its status is %s [T10.6]',
     async (status, { expect }) => {
       const run = await scripted.run({
         pin: { tasks: [pinnedTask('gate', 'pre_plan')] },
@@ -164,7 +164,7 @@ describe.concurrent('a task', () => {
     },
   );
 
-  it('that is advisory is only shown; an override records who has seen it [T10.6]', async ({ expect }) => {
+  it('is only reported if it is advisory, and an override records the user [T10.6]', async ({ expect }) => {
     let level = '';
     const run = await scripted.run({
       pin: { tasks: [pinnedTask('hint', 'post_plan', { enforcementLevel: 'advisory' })], approval: short },
@@ -183,7 +183,7 @@ describe.concurrent('a task', () => {
     ]);
   });
 
-  it('that may be overridden holds the run until somebody does, or the time is up [T10.6]', async ({
+  it('blocks the run until it is overridden or times out, if it is overridable [T10.6]', async ({
     expect,
   }) => {
     const gate = { tasks: [pinnedTask('gate', 'post_plan', { overridable: true })], autoApply: true };
@@ -200,7 +200,7 @@ describe.concurrent('a task', () => {
     expect(never.recording.events).not.toContain('start apply');
   });
 
-  it('that answers late is waited for, and a result made up by a signal counts for nothing [T10.6]', async ({
+  it('is awaited if it is slow, and a result forged by a signal is ignored [T10.6]', async ({
     expect,
   }) => {
     let status: 'running' | 'passed' = 'running';
@@ -209,7 +209,7 @@ describe.concurrent('a task', () => {
       tasks: () => status,
       ends: { 'plan-1': planned() },
     });
-    await run.until('it is asked', ({ tasks }) => tasks?.[0]?.status === 'running');
+    await run.until('the task is called', ({ tasks }) => tasks?.[0]?.status === 'running');
     const forged = {
       name: 'slow',
       stage: 'pre_plan',

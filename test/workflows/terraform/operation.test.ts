@@ -1,4 +1,4 @@
-/** Operations whose host, workflow or run is lost, and what is told meanwhile (T7, T16). */
+/** Operations whose host, workflow or run is lost, and what is reported in the meantime (T7, T16). */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import {
   applyEnd,
@@ -25,7 +25,7 @@ const runs = async (workflowId: string): Promise<number> => {
 };
 
 describe.concurrent('an operation', () => {
-  it('whose host is full is tried again until it is taken [T2.5]', async ({ expect }) => {
+  it('is retried until a full host accepts it [T2.5]', async ({ expect }) => {
     let tried = 0;
     const run = await scripted.run({
       pin: { type: 'plan_only' },
@@ -36,14 +36,14 @@ describe.concurrent('an operation', () => {
     expect(tried).toBe(4);
   });
 
-  it('that is refused ends its run with the reason [T4.1]', async ({ expect }) => {
+  it('fails its run with the reason if it is rejected [T4.1]', async ({ expect }) => {
     const run = await scripted.run({
       start: () => ({ kind: 'refused', reason: 'EngineNotFound', message: 'no terraform here' }),
     });
     expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'EngineNotFound' });
   });
 
-  it('whose runner is silent stays as it is: the phase and the slot too; it goes on when it is back [T7.5]', async ({
+  it('keeps its phase and slot while its runner is silent, and continues when the runner returns [T7.5]', async ({
     expect,
   }) => {
     const run = await scripted.run({
@@ -75,7 +75,7 @@ describe.concurrent('an operation', () => {
     ]);
   });
 
-  it('that was only prepared on a silent host is started again, anywhere [T16.2]', async ({ expect }) => {
+  it('is started again on any host if it was only prepared on a silent host [T16.2]', async ({ expect }) => {
     const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
     const plan = await run.operation('plan-1');
     plan.say({ heartbeatAt: old() });
@@ -88,14 +88,14 @@ describe.concurrent('an operation', () => {
     expect(await run.result()).toMatchObject({ phase: 'success' });
   });
 
-  it('goes on in a further run of its workflow when its history is long [T17.1]', async ({ expect }) => {
+  it('continues as new when its history grows long [T17.1]', async ({ expect }) => {
     const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
     const plan = await run.operation('plan-1');
     const busy = setInterval(() => {
       plan.say(begun());
     }, 5);
     try {
-      await run.until('it goes on as new', () => plan.news.revision > 1);
+      await run.until('the operation is updated', () => plan.news.revision > 1);
       for (let i = 0; i < 900 && (await runs(`${run.handle.workflowId}/plan-1`)) < 2; i += 1)
         await new Promise((resolve) => setTimeout(resolve, 100));
       expect(await runs(`${run.handle.workflowId}/plan-1`)).toBeGreaterThan(1);
@@ -106,19 +106,19 @@ describe.concurrent('an operation', () => {
     expect(await run.result()).toMatchObject({ phase: 'success' });
   });
 
-  it('whose workflow was ended from outside is followed by its record [T16.3]', async ({ expect }) => {
+  it('is tracked through its record if its workflow is terminated [T16.3]', async ({ expect }) => {
     const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
     const plan = await run.operation('plan-1');
     plan.say(begun());
     await run.until('it plans', ({ progress }) => progress?.host === 'box');
     await scripted.client.workflow.getHandle(`${run.handle.workflowId}/plan-1`).terminate();
     plan.say({ step: 'saving_plan' });
-    await run.until('it is seen', ({ progress }) => progress?.stage === 'saving_plan');
+    await run.until('the new stage is reported', ({ progress }) => progress?.stage === 'saving_plan');
     plan.end(planEnd({ phase: 'failed', reason: 'PlanFailed', message: 'no' }));
     expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'PlanFailed' });
   });
 
-  it('goes on while its run is reset, and is followed by it [T16.3]', async ({ expect }) => {
+  it('continues when its run is reset, and the reset run tracks it [T16.3]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
     const apply = await run.operation('apply');
     apply.say({ ...begun(), step: 'applying' });
@@ -150,7 +150,7 @@ describe.concurrent('an operation', () => {
   });
 });
 
-it('whose host has no worker is watched from the main queue, and taken up when one is back [T16.1]', async ({
+it('an operation is watched from the main queue while its host has no worker, and resumes when one returns [T16.1]', async ({
   expect,
 }) => {
   const run = await scripted.run({ held: ['apply'], pin: { autoApply: true } });
@@ -162,7 +162,7 @@ it('whose host has no worker is watched from the main queue, and taken up when o
   await run.until('the record is watched', ({ progress }) => progress?.stage === 'applying');
   await scripted.startHost();
   apply.say({ ...begun(), step: 'saving_state' });
-  await run.until('it goes on', ({ progress }) => progress?.stage === 'saving_state');
+  await run.until('the run continues', ({ progress }) => progress?.stage === 'saving_state');
   apply.end(applyEnd({ phase: 'applied' }));
   expect(await run.result()).toMatchObject({ phase: 'applied' });
 });
