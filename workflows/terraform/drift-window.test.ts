@@ -11,13 +11,13 @@ const schedule = {
 };
 const uids = Array.from({ length: 50 }, (_, i) => `uid-${i}-${i * 7919}`);
 
-describe('the next check for drift', () => {
-  it('comes an interval after the last, where that is in the window [T13.1]', () => {
+describe('the next drift check', () => {
+  it('is one interval after the last, if that is within the window [T13.1]', () => {
     const last = at('2026-05-01T09:30:00Z');
     expect(nextDriftCheck(schedule, { now: last + HOUR, last, uid: 'u' })).toBe(last + 24 * HOUR);
   });
 
-  it('is moved into the window, and spread over it by the uid [T13.1]', () => {
+  it('is moved into the window and spread across it by UID [T13.1]', () => {
     const last = at('2026-05-01T23:00:00Z');
     const found = uids.map((uid) => nextDriftCheck(schedule, { now: last, last, uid }));
     for (const time of found) {
@@ -27,7 +27,7 @@ describe('the next check for drift', () => {
     expect(new Set(found).size).toBeGreaterThan(40);
   });
 
-  it('reads the window in its zone, on the days when clocks change too [T13.1]', () => {
+  it('uses the window\'s time zone, including on daylight saving changes [T13.1]', () => {
     const zoned = { ...schedule, startTime: '07:00', endTime: '07:30', timeZone: 'Europe/Berlin' };
     const summer = nextDriftCheck(zoned, { now: at('2026-07-01T00:00:00Z'), last: 0, uid: 'u' });
     expect(summer).toBeGreaterThanOrEqual(at('2026-07-01T05:00:00Z'));
@@ -38,7 +38,7 @@ describe('the next check for drift', () => {
     expect(next).toBeLessThan(at('2026-03-29T05:30:00Z'));
   });
 
-  it('knows a window that goes over midnight [T13.1]', () => {
+  it('supports a window that spans midnight [T13.1]', () => {
     const night = { ...schedule, startTime: '22:00', endTime: '04:00' };
     const last = at('2026-05-01T01:00:00Z');
     expect(nextDriftCheck(night, { now: last, last, uid: 'u' })).toBe(last + 24 * HOUR);
@@ -48,7 +48,7 @@ describe('the next check for drift', () => {
     expect(moved).toBeLessThan(at('2026-05-02T04:00:00Z'));
   });
 
-  it('is left out where it is more than an hour late [T13.1]', () => {
+  it('is skipped if it is more than an hour late [T13.1]', () => {
     const often = { ...schedule, intervalMs: 2 * HOUR };
     const last = at('2026-05-01T08:00:00Z');
     expect(nextDriftCheck(often, { now: at('2026-05-01T10:30:00Z'), last, uid: 'u' })).toBe(
@@ -59,7 +59,7 @@ describe('the next check for drift', () => {
     );
   });
 
-  it('comes first somewhere in the first interval [T13.1]', () => {
+  it('falls within the first interval if there was no earlier check [T13.1]', () => {
     const now = at('2026-05-01T08:00:00Z');
     const whole = { ...schedule, startTime: '00:00', endTime: '23:59:59', intervalMs: HOUR };
     const found = uids.map((uid) => nextDriftCheck(whole, { now, uid }) - now);

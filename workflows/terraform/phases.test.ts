@@ -22,7 +22,7 @@ const walk = (...stages: Stage[]): Place[] => {
 const at = (stage: Stage): Place => enter(FIRST, stage);
 
 describe('phases and stages', () => {
-  it('are those of the definition [T4.1]', () => {
+  it('match the CRD [T4.1]', () => {
     expect([...STAGES]).toEqual([...RUN_STAGES]);
     expect(RUN_PHASES.filter(isEnd)).toEqual([
       'success',
@@ -34,14 +34,14 @@ describe('phases and stages', () => {
     ]);
   });
 
-  it('follow each other from the queue to the state [T4.1]', () => {
+  it('advance in order from the queue to the saved state [T4.1]', () => {
     const whole = STAGES.slice(1, -1);
     expect(walk(...whole).map(({ stage }) => stage)).toEqual(['pending', ...whole]);
     expect(at('apply_pending').phase).toBe('apply_pending');
     expect(at('planning').phase).toBe('running');
   });
 
-  it('go back only to prepare the folder of an apply, and to plan again [T4.1]', () => {
+  it('go back only to prepare an apply\'s directory or to plan again [T4.1]', () => {
     expect(walk('pre_apply_run_tasks', 'fetching', 'init', 'restoring_plan', 'applying').at(-1)?.stage).toBe(
       'applying',
     );
@@ -51,7 +51,7 @@ describe('phases and stages', () => {
     expect(walk('saving_state', 'apply_pending').at(-1)?.stage).toBe('saving_state');
   });
 
-  it('end once, and keep the stage reached [T4.1]', () => {
+  it('end only once and keep the last stage reached [T4.1]', () => {
     const failed = endAt(at('planning'), { phase: 'failed' });
     expect(failed).toEqual({ phase: 'failed', stage: 'planning' });
     expect(endAt(failed, { phase: 'applied' })).toBe(failed);
@@ -59,7 +59,7 @@ describe('phases and stages', () => {
     expect(endAt(at('post_plan_run_tasks'), { phase: 'success' }).stage).toBe('completed');
   });
 
-  it('show a plan that unpacks what was fetched as init', () => {
+  it('report a plan\'s fetching step as init', () => {
     expect(stageOfStep('plan', 'fetching')).toBe('init');
     expect(stageOfStep('apply', 'fetching')).toBe('fetching');
   });
@@ -72,7 +72,7 @@ describe('a cancel', () => {
     'post_plan_run_tasks',
     'apply_pending',
     'pre_apply_run_tasks',
-  ] as const)('ends a run at once in %s [T15.1]', (stage) => {
+  ] as const)('ends a run immediately in %s [T15.1]', (stage) => {
     expect(cancelEffect(at(stage), undefined)).toBe('atOnce');
   });
 
@@ -83,7 +83,7 @@ describe('a cancel', () => {
     },
   );
 
-  it('needs an interrupt while the engine applies, and comes too late after it [T15.3] [T15.4]', () => {
+  it('needs an interrupt during an apply, and is too late after it [T15.3] [T15.4]', () => {
     expect(cancelEffect(at('applying'), 'apply')).toBe('needsInterrupt');
     expect(cancelEffect(at('saving_state'), 'apply')).toBe('recorded');
     expect(cancelEffect(at('post_apply_run_tasks'), undefined)).toBe('recorded');
@@ -91,7 +91,7 @@ describe('a cancel', () => {
   });
 });
 
-it('a plan is decided on only where there is something to apply [T4.1] [T6.1]', () => {
+it('a plan needs a decision only if there is something to apply [T4.1] [T6.1]', () => {
   expect(afterPlan('plan_and_apply', true)).toBe('decide');
   expect(afterPlan('plan_and_apply', false)).toMatchObject({ phase: 'planned_and_finished' });
   expect(afterPlan('plan_only', true)).toMatchObject({ phase: 'success' });
@@ -99,7 +99,7 @@ it('a plan is decided on only where there is something to apply [T4.1] [T6.1]', 
   expect(afterPlan('drift_check', false)).toMatchObject({ phase: 'success', reason: 'NoDrift' });
 });
 
-it('tasks have stages of their own, and are not asked about drift [T4.1]', () => {
+it('tasks have their own stages and are not called for drift checks [T4.1]', () => {
   expect(STAGES).toContain(stageOfTasks('pre_apply'));
   expect(asksTasks('plan_only')).toBe(true);
   expect(asksTasks('drift_check')).toBe(false);

@@ -17,7 +17,7 @@ const queueOf = (...runs: QueuedRun[]): Queue => runs.reduce(enqueued, EMPTY);
 const names = (runs: readonly QueuedRun[]): string[] => runs.map(({ name }) => name);
 
 describe('a queue', () => {
-  it('grants one run that changes things, by creation and uid, whatever came first [T3.2]', () => {
+  it('grants one apply run at a time, by creation time and UID, regardless of arrival order [T3.2]', () => {
     const queue = queueOf(run('c', 2), run('b', 1), run('a', 1));
     const first = grant(queue, OPEN);
     expect(names(first.granted)).toEqual(['a']);
@@ -27,12 +27,12 @@ describe('a queue', () => {
     expect(names(second.queue.waiting)).toEqual(['c']);
   });
 
-  it('lets a run that reconciles go first [T3.2]', () => {
+  it('puts a reconcile run first [T3.2]', () => {
     const queue = queueOf(run('a', 1), run('z', 9, { isReconcile: true }));
     expect(names(grant(queue, OPEN).granted)).toEqual(['z']);
   });
 
-  it('lets plans go on beside, as many as may [T3.2]', () => {
+  it('runs plans concurrently, up to the limit [T3.2]', () => {
     const plans = [
       run('p', 1, { type: 'plan_only' }),
       run('q', 2, { type: 'drift_check' }),
@@ -52,7 +52,7 @@ describe('a queue', () => {
     expect(viewOf(queue, locked).locked).toEqual({ reason: 'audit' });
   });
 
-  it('grants only plans and what reconciles while it recovers [T8.8]', () => {
+  it('grants only plans and reconcile runs during recovery [T8.8]', () => {
     const recovering = { ...OPEN, isRecovering: true };
     const queue = queueOf(
       run('a', 1),
@@ -66,7 +66,7 @@ describe('a queue', () => {
     expect(whyWaiting(after.queue, recovering, run('a', 1)).reason).toBe('NeedsReconcile');
   });
 
-  it('takes a run once, and lets go of one wherever it is', () => {
+  it('enqueues a run once, and removes it whether it is waiting or granted', () => {
     const queue = queueOf(run('a', 1));
     expect(enqueued(queue, run('a', 1))).toBe(queue);
     expect(without(queue, 'uid-x')).toBe(queue);
@@ -76,7 +76,7 @@ describe('a queue', () => {
     expect(lostRun(run('a', 1))).toMatchObject({ run: 'uid-a', how: 'lost' });
   });
 
-  it('is rebuilt with the turns that were given [T3.5]', () => {
+  it('is rebuilt with the turns that were already granted [T3.5]', () => {
     const queue = rebuilt([
       { ...run('b', 1), isGranted: false },
       { ...run('a', 2), isGranted: true },

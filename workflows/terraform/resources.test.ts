@@ -25,13 +25,13 @@ const rows = plannedRows(
 );
 const statuses = (of: typeof rows): string[] => of.rows.map(({ applyStatus }) => applyStatus);
 
-describe('rows of resources', () => {
-  it('are those of the plan, and how many are left out [T4.4]', () => {
+describe('resource rows', () => {
+  it('list the planned resources and count the omitted ones [T4.4]', () => {
     expect(rows.leftOut).toBe(2);
     expect(statuses(rows)).toEqual(['pending', 'pending', 'pending']);
   });
 
-  it('move one by one, and never in bulk [T4.4]', () => {
+  it('are updated individually, never in bulk [T4.4]', () => {
     const moved = movedRows(rows, [
       { address: 'a', action: 'create', status: 'applying' },
       { address: 'b', action: 'delete', status: 'completed' },
@@ -40,7 +40,7 @@ describe('rows of resources', () => {
     expect(statuses(moved)).toEqual(['applying', 'applying', 'pending']);
   });
 
-  it('of a replacement are completed once both are [T4.4]', () => {
+  it('complete a replacement only after both its create and its delete [T4.4]', () => {
     const both = [
       { address: 'b', action: 'create', status: 'completed' },
       { address: 'b', action: 'delete', status: 'completed' },
@@ -50,7 +50,7 @@ describe('rows of resources', () => {
     expect(statuses(movedRows(rows, failed))).toEqual(['pending', 'failed', 'pending']);
   });
 
-  it('are unknown where nobody knows [T8.9]', () => {
+  it('are unknown for changes that are unfinished or in doubt [T8.9]', () => {
     const moved = movedRows(rows, [
       { address: 'a', action: 'create', status: 'applying' },
       { address: 'c', action: 'delete', status: 'completed' },
@@ -59,7 +59,7 @@ describe('rows of resources', () => {
   });
 });
 
-it('200 rows of the longest addresses are small enough to be told 400 times, and stay apart [T1.6] [T4.4]', () => {
+it('200 rows with the longest addresses stay distinct and are small enough to be reported 400 times [T1.6] [T4.4]', () => {
   const long = (n: number): string => `module.${'m'.repeat(1000)}.t.n["${String(n).padStart(3, '0')}"]`;
   const all = Array.from({ length: 200 }, (_, n) => resource(shortAddress(long(n)), 'create'));
   const { rows: shown } = plannedRows(facts(all));
@@ -71,7 +71,7 @@ it('200 rows of the longest addresses are small enough to be told 400 times, and
   expect(moved.rows.filter(({ applyStatus }) => applyStatus === 'completed')).toHaveLength(1);
 });
 
-it('what a plan creates of that which is in doubt may be beyond its rows [T8.9]', () => {
+it('assumes that a plan with omitted rows creates the in-doubt resources that it does not list [T8.9]', () => {
   const plan = [resource('a', 'create'), resource('b', 'delete'), resource('c', 'replace')];
   expect(doubtedCreations(facts(plan), ['a', 'b', 'c', 'd'])).toEqual(['a', 'c']);
   expect(doubtedCreations(facts(plan, 300), ['b', 'd'])).toEqual(['d']);

@@ -1,4 +1,4 @@
-/** People and programs query a workflow at any moment, also while one of its local activities ends. */
+/** Users and components can query a workflow at any time, including while one of its local activities completes. */
 import { fileURLToPath } from 'node:url';
 import { Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -17,9 +17,9 @@ beforeAll(async () => {
 });
 afterAll(() => scripted.close());
 
-// Temporal's SDK 1.24 recorded the result of a local activity one workflow task before the workflow saw it, if a query was being
-// answered just then. The next replay failed, and the workflow stood still for good.
-it('an entity that is queried while it verifies one spec after another can be replayed', async () => {
+// If a query was being answered at that moment, Temporal SDK 1.24 recorded a local activity's result one workflow task
+// before the workflow saw it. The next replay failed, and the workflow stalled permanently.
+it('an entity that is queried while it verifies a series of specs can be replayed', async () => {
   const workspace = scripted.workspace();
   await workspace.startEpoch(1);
   const over = new AbortController();
@@ -31,7 +31,7 @@ it('an entity that is queried while it verifies one spec after another can be re
       await workspace.desire(generation, {});
       await new Promise((resolve) => setTimeout(resolve, generation % 30));
     }
-    await pollFor('the last generation is shown', () =>
+    await pollFor('the last generation is reported', () =>
       workspace.updates.find(({ observedGeneration }) => observedGeneration === GENERATIONS),
     );
   } finally {

@@ -1,4 +1,4 @@
-/** A Terraform run from its turn to its end: what follows what, and what is told. */
+/** A Terraform run from its turn to its end: the order of its steps and what it reports. */
 import { ApplicationFailure } from '@temporalio/common';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { taskQueues } from '../../../workflows/core/contract.js';
@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterAll(() => scripted.close());
 
 describe.concurrent('a run', () => {
-  it('plans, waits for an approval, applies, and gives back what it had [T4.1] [T4.2] [T4.3]', async ({
+  it('plans, waits for approval, applies, and releases its slot and turn [T4.1] [T4.2] [T4.3]', async ({
     expect,
   }) => {
     const run = await scripted.run({
@@ -36,7 +36,7 @@ describe.concurrent('a run', () => {
       pin: { notifications: [{ name: 'ops', events: ['approval_required', 'task_completed'] }] },
     });
     const waiting = await run.until(
-      'an approval is asked for',
+      'approval is requested',
       ({ progress }) => progress?.phase === 'apply_pending',
     );
     expect(waiting).toMatchObject({
@@ -53,7 +53,7 @@ describe.concurrent('a run', () => {
       moves: [{ address: 'a.one', action: 'create', status: 'completed' }],
     });
     await run.until(
-      'a resource moves',
+      'a resource change completes',
       ({ progress, resources }) =>
         progress?.stage === 'applying' && resources?.rows[0]?.applyStatus === 'completed',
     );
@@ -85,7 +85,7 @@ describe.concurrent('a run', () => {
     expect(told).toEqual(expect.arrayContaining(['ApplyPending', 'RequestDone', 'Applied']));
   });
 
-  it('applies by itself where its workspace says so, with the permit of the bridge [T6.6]', async ({
+  it('applies automatically with the bridge\'s permit if autoApply is set [T6.6]', async ({
     expect,
   }) => {
     const run = await scripted.run({ pin: { autoApply: true } });
@@ -94,7 +94,7 @@ describe.concurrent('a run', () => {
     expect(run.recording.updates.some(({ progress }) => progress?.phase === 'apply_pending')).toBe(false);
   });
 
-  it('waits for a person where something has to be acknowledged [T6.6]', async ({ expect }) => {
+  it('waits for a user if an acknowledgment is required [T6.6]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, permit: 'waits', confirm: APPROVE });
     const { progress } = await run.until('it waits', (whole) => whole.progress?.phase === 'apply_pending');
     expect(progress?.waiting?.message).toContain('something is in doubt');
@@ -102,7 +102,7 @@ describe.concurrent('a run', () => {
     expect(await run.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('is over where nothing changes [T4.1]', async ({ expect }) => {
+  it('finishes if the plan has no changes [T4.1]', async ({ expect }) => {
     const run = await scripted.run({
       ends: { 'plan-1': planned({ hasChanges: false, resources: [], resourceCount: 0 }) },
     });
@@ -111,14 +111,14 @@ describe.concurrent('a run', () => {
     expect(run.recording.events).not.toContain('start apply');
   });
 
-  it('of type plan_only takes no slot, and is a success whatever changes [T4.1]', async ({ expect }) => {
+  it('of type plan_only takes no slot and succeeds regardless of changes [T4.1]', async ({ expect }) => {
     const run = await scripted.run({ pin: { type: 'plan_only' } });
     expect(await run.result()).toMatchObject({ phase: 'success' });
     expect(wholeOf(run.recording).progress).toMatchObject({ phase: 'success', stage: 'completed' });
     expect(run.recording.events).toEqual(['enqueue', 'pin', 'fetch', 'start plan-1', 'released']);
   });
 
-  it('that looks for drift asks no tasks, and tells drift that is not known yet [T4.1] [T13.3]', async ({
+  it('of type drift_check calls no tasks and notifies only about new drift [T4.1] [T13.3]', async ({
     expect,
   }) => {
     const drifted = planned({ drifted: ['a.one'], driftedCount: 1 });
@@ -149,7 +149,7 @@ describe.concurrent('a run', () => {
     expect(again.recording.events).toEqual(['enqueue', 'pin', 'fetch', 'start plan-1', 'released']);
   });
 
-  it('fails with what fetching or planning has found, and gives the slot back [T4.1] [T3.4]', async ({
+  it('fails with the fetch or plan error and releases the slot [T4.1] [T3.4]', async ({
     expect,
   }) => {
     const refused = { kind: 'refused', reason: 'FetchFailed', message: 'no such host' } as const;
@@ -171,7 +171,7 @@ describe.concurrent('a run', () => {
     expect(wholeOf(broken.recording).progress).toMatchObject({ phase: 'failed', stage: 'planning' });
   });
 
-  it('repeats a plan that was lost twice, then says so [T7.4]', async ({ expect }) => {
+  it('retries a lost plan twice, then fails with PlanLost [T7.4]', async ({ expect }) => {
     const lost = planEnd({ phase: 'lost', message: 'dead' });
     const twice = await scripted.run({ pin: { autoApply: true }, ends: { 'plan-1': lost, 'plan-2': lost } });
     expect(await twice.result()).toMatchObject({ phase: 'applied' });
@@ -181,7 +181,7 @@ describe.concurrent('a run', () => {
     expect(never.recording.events).not.toContain('start plan-4');
   });
 
-  it('fails as its apply has failed, and says where something was changed [T4.1] [T8.7]', async ({
+  it('fails with its apply\'s error and reports a partial apply [T4.1] [T8.7]', async ({
     expect,
   }) => {
     const run = await scripted.run({
@@ -194,7 +194,7 @@ describe.concurrent('a run', () => {
     expect(wholeOf(run.recording).progress).toMatchObject({ partial: true, message: 'quota' });
   });
 
-  it('is apply_unknown where nobody knows what was done, and has it found out [T8.8] [T8.9]', async ({
+  it('ends as apply_unknown if the outcome is unknown, and creates a reconcile run [T8.8] [T8.9]', async ({
     expect,
   }) => {
     const inDoubt = [{ address: 'a.one', action: 'create', why: 'noEnd', id: 'i-1' }] as const;
@@ -217,7 +217,7 @@ describe.concurrent('a run', () => {
     expect(run.recording.events.indexOf('create reconcile')).toBeGreaterThan(kept);
   });
 
-  it('has the runs created that follow it, but for those switched off for it [T12.3] [T12.4]', async ({
+  it('creates its follow-up runs, except for triggers that are disabled for it [T12.3] [T12.4]', async ({
     expect,
   }) => {
     const run = await scripted.run({
@@ -252,30 +252,30 @@ describe.concurrent('a run', () => {
     expect(events.indexOf('create trigger on')).toBeGreaterThan(events.indexOf('slot free'));
   });
 
-  it('asks for its turn again until it has it [T3.5]', async ({ expect }) => {
+  it('re-enqueues itself until it gets its turn [T3.5]', async ({ expect }) => {
     const run = await scripted.run({ turn: 'test', pin: { type: 'plan_only' } });
     await run.handle.signal('locked', { reason: 'Locked', message: 'audit' });
     const { progress } = await run.until('it waits', (whole) => whole.progress?.waiting?.reason === 'Locked');
     expect(progress).toMatchObject({ phase: 'pending', waiting: { message: 'audit' } });
-    await run.until('it asks', () => run.recording.events.filter((event) => event === 'enqueue').length > 1);
+    await run.until('the run is enqueued again', () => run.recording.events.filter((event) => event === 'enqueue').length > 1);
     await run.handle.signal('granted', { run: run.uid });
     expect(await run.result()).toMatchObject({ phase: 'success' });
   });
 
-  it('that waits for long begins its history anew, and still has its turn [T17.1]', async ({ expect }) => {
+  it('continues as new during a long wait and still gets its turn [T17.1]', async ({ expect }) => {
     const run = await scripted.run(
       { turn: 'test', pin: { type: 'plan_only' } },
       { maxAsks: 2, times: { enqueue: 200 } },
     );
     const first = (await run.handle.describe()).runId;
     const now = scripted.client.workflow.getHandle(run.handle.workflowId);
-    await run.until('it asks', () => run.recording.events.filter((event) => event === 'enqueue').length > 4);
+    await run.until('the run is enqueued repeatedly', () => run.recording.events.filter((event) => event === 'enqueue').length > 4);
     expect((await now.describe()).runId).not.toBe(first);
     await now.signal('granted', { run: run.uid });
     expect(await now.result()).toMatchObject({ phase: 'success' });
   });
 
-  it('waits for the engine of a person as long as it may [T3.3]', async ({ expect }) => {
+  it('waits up to the lock timeout while a user\'s engine holds the lock [T3.3]', async ({ expect }) => {
     const held = {
       kind: 'held',
       by: 'user',
@@ -297,7 +297,7 @@ describe.concurrent('a run', () => {
     expect(never.recording.events).not.toContain('slot free');
   });
 
-  it('tells its targets of each event once, and shows what came of it [T11.1]', async ({ expect }) => {
+  it('notifies its targets once per event and reports the delivery results [T11.1]', async ({ expect }) => {
     const run = await scripted.run({
       pin: {
         autoApply: true,
@@ -318,7 +318,7 @@ describe.concurrent('a run', () => {
     );
     apply.end(applyEnd({ phase: 'applied' }));
     await run.result();
-    await run.until('the last', () => run.recording.events.includes('tell ops task_completed'));
+    await run.until('the last notification', () => run.recording.events.includes('tell ops task_completed'));
     expect(run.recording.events.filter((event) => event.startsWith('tell')).toSorted()).toEqual([
       'tell ops task_applying',
       'tell ops task_completed',
@@ -327,7 +327,7 @@ describe.concurrent('a run', () => {
     ]);
   });
 
-  it('fails with the reason where the server refuses for good, and is told of the slot that it does not have [T4.1]', async ({
+  it('fails with the reason of a permanent server rejection, and reports a slot that it cannot release [T4.1]', async ({
     expect,
   }) => {
     const gone = await scripted.run({ grant: () => refuse('Ended') });
@@ -348,7 +348,7 @@ describe.concurrent('a run', () => {
         closed: { run: 'x', name: 'x', workflowId: 'x', how: 'lost' },
       },
     ],
-  ])('has its parts started by itself alone: %s', async ([type, extra], { expect }) => {
+  ])('rejects a child workflow that is started externally: %s', async ([type, extra], { expect }) => {
     const stranger = await scripted.client.workflow.start(type, {
       workflowId: `stranger-${type}-${Date.now()}`,
       taskQueue: taskQueues(scripted.cluster).worker,
@@ -357,7 +357,7 @@ describe.concurrent('a run', () => {
     await expect(stranger.result()).rejects.toMatchObject({ cause: { type: 'NotSealed' } });
   });
 
-  it('does nothing for somebody who starts one by hand', async ({ expect }) => {
+  it('fails if it is started manually', async ({ expect }) => {
     const run = await scripted.run({ turn: 'test' }, {});
     const stranger = await scripted.client.workflow.start('tfRun', {
       workflowId: `stranger-${run.uid}`,

@@ -1,4 +1,4 @@
-/** Whose turn it is in a workspace, and what becomes of runs that are lost (T3, T16.3). */
+/** The order of runs in a workspace, and the handling of lost runs (T3, T16.3). */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { poll, pollFor } from '../../support/poll.js';
 import type { QueueView } from '../../../workflows/terraform/contract.js';
@@ -43,7 +43,7 @@ const view = (
 const HELD: TfScript = { pin: { autoApply: true }, held: ['apply'] };
 
 describe.concurrent('a workspace', () => {
-  it('gives one run its turn after the other, by creation, and lets plans go on beside [T3.2]', async ({
+  it('grants turns one at a time in creation order, and runs plans concurrently [T3.2]', async ({
     expect,
   }) => {
     const workspace = await open();
@@ -58,7 +58,7 @@ describe.concurrent('a workspace', () => {
     );
     const seen = await view(
       workspace,
-      'two plans and three that wait',
+      'two plans running and three runs waiting',
       ({ planning, waiting }) => planning.length === 2 && waiting.length === 3,
     );
     expect(seen.current?.run).toBe(first.uid);
@@ -67,7 +67,7 @@ describe.concurrent('a workspace', () => {
       plans.find(({ uid }) => !seen.planning.some(({ run }) => run === uid))?.uid,
       late.uid,
     ]);
-    await late.until('it knows why', ({ progress }) => progress?.waiting?.reason === 'Queued');
+    await late.until('the run reports Queued', ({ progress }) => progress?.waiting?.reason === 'Queued');
     expect(late.recording.events).toEqual(['enqueue']);
     apply.end(applyEnd({ phase: 'applied' }));
     for (const plan of plans) void plan.operation('plan-1').then((operation) => operation.end(planned()));
@@ -78,34 +78,34 @@ describe.concurrent('a workspace', () => {
     );
     await view(
       workspace,
-      'nobody is left',
+      'the queue is empty',
       ({ current, planning, waiting }) => current === undefined && planning.length + waiting.length === 0,
     );
   });
 
-  it('grants nothing while it is locked, and goes on when it is unlocked [T3.2]', async ({ expect }) => {
+  it('grants nothing while it is locked, and resumes when it is unlocked [T3.2]', async ({ expect }) => {
     const workspace = await open({ locked: { reason: 'audit' } });
     const run = await add(workspace, { pin: { type: 'plan_only' } });
-    const { progress } = await run.until('it knows', (whole) => whole.progress?.waiting?.reason === 'Locked');
+    const { progress } = await run.until('the run reports Locked', (whole) => whole.progress?.waiting?.reason === 'Locked');
     expect(progress?.waiting?.message).toContain('audit');
     expect((await queueOf(workspace)).locked).toEqual({ reason: 'audit' });
     await pollFor(
-      'it is shown',
+      'the lock is reported',
       () => workspace.updates.some(({ waiting }) => waiting?.reason === 'Locked') || undefined,
     );
-    // It may have asked again meanwhile.
+    // The run may have enqueued itself again in the meantime.
     expect(new Set(run.recording.events)).toEqual(new Set(['enqueue']));
     await workspace.desire(2, {});
     expect(await run.result()).toMatchObject({ phase: 'success' });
     await pollFor(
-      'it is shown',
+      'the unlock is reported',
       () =>
         (workspace.updates.at(-1)?.waiting === null && workspace.updates.at(-1)?.observedGeneration === 2) ||
         undefined,
     );
   });
 
-  it('lets only what reconciles go on after an unknown outcome, until that is over or somebody resolves it [T8.8]', async ({
+  it('allows only reconcile runs after an unknown outcome, until one finishes or a user resolves it [T8.8]', async ({
     expect,
   }) => {
     const workspace = await open();
@@ -113,8 +113,8 @@ describe.concurrent('a workspace', () => {
     const bad = await add(workspace, { pin: { autoApply: true }, ends: { apply: unknown } });
     expect(await bad.result()).toMatchObject({ phase: 'apply_unknown' });
     const next = await add(workspace, { pin: { autoApply: true } }, { createdAt: second(1) });
-    await next.until('it knows why', ({ progress }) => progress?.waiting?.reason === 'NeedsReconcile');
-    await pollFor('it is shown', () => workspace.updates.at(-1)?.state === 'needs_reconcile' || undefined);
+    await next.until('the run reports NeedsReconcile', ({ progress }) => progress?.waiting?.reason === 'NeedsReconcile');
+    await pollFor('needs_reconcile is reported', () => workspace.updates.at(-1)?.state === 'needs_reconcile' || undefined);
     const reconcile = await add(workspace, { pin: { autoApply: true } }, { isReconcile: true });
     expect(await reconcile.result()).toMatchObject({ phase: 'applied' });
     expect(await next.result()).toMatchObject({ phase: 'applied' });
@@ -126,7 +126,7 @@ describe.concurrent('a workspace', () => {
     expect(await last.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('settles a run that was terminated while it applied, and gives the turn on [T16.3] [T3.4]', async ({
+  it('settles a run that was terminated during its apply, and passes the turn on [T16.3] [T3.4]', async ({
     expect,
   }) => {
     const workspace = await open();
@@ -140,7 +140,7 @@ describe.concurrent('a workspace', () => {
     const closed = { run: uid, name: 'x', workflowId: handle.workflowId, how: 'terminated' };
     await workspace.handle().signal('runClosed', closed);
     await has(run, 'revoke apply: begun');
-    // It asks again from time to time.
+    // The run enqueues itself again periodically.
     expect(new Set(next.recording.events)).toEqual(new Set(['enqueue']));
     apply.end(applyEnd({ phase: 'applied' }));
     await pollFor('its end', () => workspace.events.includes('end failed RunTerminated') || undefined);
@@ -149,7 +149,7 @@ describe.concurrent('a workspace', () => {
     expect(await next.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('settles a run that has the slot, whose object and workflow are gone, of which nobody tells it [T3.4] [T16.3]', async ({
+  it('settles a slot holder whose object and workflow are gone, without being notified [T3.4] [T16.3]', async ({
     expect,
   }) => {
     const workspace = await open();
@@ -162,7 +162,7 @@ describe.concurrent('a workspace', () => {
     await handle.terminate();
     workspace.runs.delete(uid);
     workspace.found = { lost: { run: uid, name: 'x', workflowId: handle.workflowId, how: 'lost' } };
-    // It looks at itself from time to time; here, as somebody else has closed.
+    // The workspace reconciles periodically. Here, a signal triggers the reconcile.
     await workspace.handle().signal('released', { run: uid });
     await has(run, 'revoke apply: begun');
     expect(next.recording.events).not.toContain('start apply');
@@ -172,7 +172,7 @@ describe.concurrent('a workspace', () => {
     expect(await next.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('has the plan of a run that was terminated stopped: interrupted, and killed where it does not end [T16.3] [T15.2]', async ({
+  it('interrupts the plan of a terminated run, and kills it if it does not stop [T16.3] [T15.2]', async ({
     expect,
   }) => {
     const workspace = await open();
@@ -196,7 +196,7 @@ describe.concurrent('a workspace', () => {
     expect(await next.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('follows the apply of a run that was lost with the workspace before it, and says where its state is [T16.3]', async ({
+  it('tracks the apply of a run that was lost with the former workspace, and reports where its state is [T16.3]', async ({
     expect,
   }) => {
     const former = await open();
@@ -226,7 +226,7 @@ describe.concurrent('a workspace', () => {
     expect(run.recording.events).toContain('slot free');
   });
 
-  it('settles an unknown outcome of a lost run as such [T16.3]', async ({ expect }) => {
+  it('settles a lost run with an unknown outcome as apply_unknown [T16.3]', async ({ expect }) => {
     const workspace = await open();
     const run = await add(workspace, HELD);
     const apply = await run.operation('apply');
@@ -242,7 +242,7 @@ describe.concurrent('a workspace', () => {
     expect(run.recording.events).toContain('slot kept');
   });
 
-  it('ends a run whose workflow is gone when it should have its turn [T16.3]', async ({ expect }) => {
+  it('fails a run whose workflow is gone when its turn comes [T16.3]', async ({ expect }) => {
     const workspace = await open();
     const run = await add(workspace, HELD, { createdAt: second(1) });
     const apply = await run.operation('apply');
@@ -255,7 +255,7 @@ describe.concurrent('a workspace', () => {
     expect(await next.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('believes nobody who says that a run is gone which is not [T16.3]', async ({ expect }) => {
+  it('ignores a false report that a run has closed [T16.3]', async ({ expect }) => {
     const workspace = await open();
     workspace.closed = () => 'alive';
     const run = await add(workspace, HELD);
@@ -263,13 +263,13 @@ describe.concurrent('a workspace', () => {
     await workspace
       .handle()
       .signal('runClosed', { run: run.uid, name: 'x', workflowId: run.handle.workflowId, how: 'lost' });
-    await pollFor('it asks', () => workspace.events.includes('confirm lost: alive') || undefined);
+    await pollFor('the report is checked', () => workspace.events.includes('confirm lost: alive') || undefined);
     expect((await queueOf(workspace)).current?.run).toBe(run.uid);
     apply.end(applyEnd({ phase: 'applied' }));
     expect(await run.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('goes on as new after so many grants, with all that wait [T17.1]', async ({ expect }) => {
+  it('continues as new after maxGrants grants and keeps its waiting runs [T17.1]', async ({ expect }) => {
     const workspace = await open({ maxGrants: 2 });
     const first = (await workspace.handle().describe()).runId;
     const held = await add(workspace, HELD, { createdAt: second(1) });
@@ -283,7 +283,7 @@ describe.concurrent('a workspace', () => {
     expect(workspace.slot.turn).toBe(5);
   });
 
-  it('has a further epoch build its queue from what there is, and repeat the turn [T3.5]', async ({
+  it('rebuilds its queue from the existing runs in a new epoch, and grants the current turn again [T3.5]', async ({
     expect,
   }) => {
     const workspace = await open();
@@ -299,7 +299,7 @@ describe.concurrent('a workspace', () => {
     expect(await next.result()).toMatchObject({ phase: 'applied' });
   });
 
-  it('has drift looked for when it is time [T13.1] [T13.2]', async ({ expect }) => {
+  it('starts a drift check when one is due [T13.1] [T13.2]', async ({ expect }) => {
     const workspace = scripted.workspace();
     workspace.found = { lastDriftCheck: new Date(Date.now() - 3_000_000).toISOString() };
     await workspace.startEpoch(1, {
@@ -309,7 +309,7 @@ describe.concurrent('a workspace', () => {
     expect(workspace.events.filter((event) => event === 'drift')).toHaveLength(1);
   });
 
-  it('goes once its runs are over and its state is empty [T3.7]', async ({ expect }) => {
+  it('retires once its runs have finished and its state is empty [T3.7]', async ({ expect }) => {
     const workspace = await open();
     workspace.found = { state: { serial: 1, lineage: 'l', turn: 1, resourceCount: 3 } };
     await workspace.retire();
@@ -323,7 +323,7 @@ describe.concurrent('a workspace', () => {
     expect(workspace.events).toContain('release');
   });
 
-  it('goes with all its resources where they are to stay [T3.7]', async ({ expect }) => {
+  it('retires despite its resources if deletionPolicy is Orphan [T3.7]', async ({ expect }) => {
     const workspace = await open();
     workspace.found = { state: { serial: 1, lineage: 'l', turn: 1, resourceCount: 3 } };
     await workspace.retire();
