@@ -97,7 +97,7 @@ describe('accepts text that only resembles such a block [T5.3]', () => {
       'a provider with that name',
       '{"terraform": {"required_providers": {"backend": {"source": "x/backend"}}}}',
     ],
-    ['nothing', '{"terraform": {"backend": null}}'],
+    ['null', '{"terraform": {"backend": null}}'],
     ['a string', '{"locals": {"a": "{\\"terraform\\": {\\"backend\\": {}}}"}}'],
     ['invalid JSON, which the engine reports', '{"terraform": '],
   ])('in JSON: %s', (_, text) => {

@@ -75,7 +75,7 @@ describe('the plan JSON reader [T4.4, T6.1]', () => {
     ['an earlier major version', { format_version: '0.2' }, 'its format_version is "0.2"'],
     ['no version', {}, 'its format_version is missing'],
     ['truncated JSON', '{"format_version":"1.2"', 'it is not valid JSON: it is truncated'],
-    ['nothing', '', 'it is not valid JSON: it is empty'],
+    ['empty input', '', 'it is not valid JSON: it is empty'],
   ])('rejects %s [T6.1]', (_, plan, message) => {
     expect(read(plan)).toEqual({ reason: 'UnknownPlanFormat', message: expect.stringContaining(message) });
   });

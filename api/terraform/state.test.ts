@@ -46,7 +46,7 @@ describe('the state reader', () => {
   });
 
   it.each([
-    ['nothing', '', 'it is empty'],
+    ['empty input', '', 'it is empty'],
     ['a missing version', '{"serial":1,"lineage":"l"}', 'its version is missing, not 4'],
     ['an older version', state({ version: 3 }), 'its version is 3, not 4'],
     ['a version that is a string', state({ version: '4' }), 'its version is "4", not 4'],

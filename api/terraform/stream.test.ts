@@ -54,7 +54,7 @@ describe('the parser for engine output', () => {
     ['text', 'Terraform has been successfully initialized! "type":"apply_start"'],
     ['a truncated line', hook('apply_start', 't.x', 'create').slice(0, -5)],
     ['a hook without a resource', '{"type":"apply_start","hook":{}}'],
-    ['nothing', ''],
+    ['an empty line', ''],
   ])('reports no resource change for %s [T4.4]', (_, line) => {
     expect(readStreamLine(line, String)).toBeUndefined();
   });

@@ -155,7 +155,7 @@ describe('only the exit code decides whether a plan has changes [T6.1]', () => {
       { end: killed(true), interrupted: by('timeout') },
       { phase: 'failed', reason: 'PlanTimeout' },
     ],
-    ['cancelled', { end: exited(1), interrupted: by('request') }, { phase: 'cancelled' }],
+    ['canceled', { end: exited(1), interrupted: by('request') }, { phase: 'cancelled' }],
     ['canceled, although it completed', { end: exited(2), interrupted: by('request') }, { phase: 'cancelled' }],
     [
       'interrupted externally',
@@ -168,7 +168,7 @@ describe('only the exit code decides whether a plan has changes [T6.1]', () => {
       { phase: 'failed', reason: 'PlanFailed', message: 'plan: terminated by SIGKILL' },
     ],
     [
-      'refused',
+      'rejected',
       { end: { kind: 'refused', reason: 'BackendConflict', message: 'm' } },
       { phase: 'failed', reason: 'BackendConflict' },
     ],
