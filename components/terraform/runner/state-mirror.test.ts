@@ -76,7 +76,7 @@ it('finds a state that was written after the last poll', async () => {
 describe('torn reads are retried and never stored [T8.4]', () => {
   it.each([
     ['empty', ''],
-    ['cut', state(2).slice(0, -1)],
+    ['truncated', state(2).slice(0, -1)],
     ['with a different lineage', state(2, { lineage: 'other' })],
     ['with a lower serial', state(0)],
     ['with trailing data', `${state(2)}]}`],
@@ -150,7 +150,7 @@ it('retries a failed upload with the latest state', async () => {
   let isDown = true;
   const mirror = follow({
     store: async (path) => {
-      if (isDown) throw new Error('nobody there');
+      if (isDown) throw new Error('connection refused');
       stored.push(await readFile(path, 'utf8'));
     },
   });
@@ -162,5 +162,5 @@ it('retries a failed upload with the latest state', async () => {
   await expect.poll(() => stored.length === 1, { interval: 5, timeout: 30_000 }).toBe(true);
   await mirror.finish();
   expect(stored).toEqual([state(2)]);
-  expect(problems).toEqual(['nobody there']);
+  expect(problems).toEqual(['connection refused']);
 });
