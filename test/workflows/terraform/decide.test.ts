@@ -32,7 +32,7 @@ describe.concurrent('an approval', () => {
     await isPending(run);
     expect(await run.request('bob')).toMatchObject({
       kind: 'done',
-      message: expect.stringContaining('others'),
+      message: expect.stringContaining('more approvals are required'),
     });
     await run.until('the approval is reported', ({ answers }) => answers?.[0]?.user === 'bob');
     expect(run.recording.events).not.toContain('start apply');
