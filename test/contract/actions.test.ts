@@ -86,7 +86,7 @@ function expectRows(ended: DRPlanExecution, rows: readonly Row[]): void {
   }
 }
 
-describe('requests', () => {
+describe('HTTP requests', () => {
   it('succeed, are retried or fail depending on the response, which is recorded [S1.6] [S3.2] [S3.3] [S3.6] [S3.19] [S3.20]', async () => {
     const succeeded = { phase: 'Succeeded' };
     const failed = { phase: 'Failed', reason: 'HTTPStatus' };
@@ -297,7 +297,7 @@ describe('timeouts', () => {
   });
 });
 
-describe('Jobs', () => {
+describe('Job actions', () => {
   it('end with the result of the Job and report its pod\'s termination message [S3.28]', async () => {
     const rows: Row[] = [
       { name: 'good', action: job({}), status: { phase: 'Succeeded' } },

@@ -245,7 +245,7 @@ describe('conditions', () => {
   });
 });
 
-describe('order', () => {
+describe('ordering', () => {
   it('runs stages in list order without dependsOn, regardless of maxConcurrentStages [S4.1]', async () => {
     const plan = 'list';
     const stage = (name: string) => ({
