@@ -25,7 +25,7 @@ const clusters = (...names: string[]): Script[string] => ({
 });
 const spread = (name: string, extra: Parameters<typeof action>[1] = {}) =>
   action(name, { type: 'Subscription', perCluster: {}, ...extra });
-/** Ends once the run has seen an event. */
+/** Returns a scripted action that finishes once the run has recorded `event`. */
 const after = (run: () => ScriptedRun, event: string) => async () => {
   await until(run(), event);
   return {};
@@ -44,8 +44,8 @@ const made = (name: string) => ({
   outputs: { subscriptionRef: subscription(name), created: [subscription(name)] },
 });
 
-describe('actions per cluster', () => {
-  it('take every cluster through what follows each other in order, whatever another cluster is at [S3.43]', async () => {
+describe('per-cluster actions', () => {
+  it('run in order within each cluster, independently of other clusters [S3.43]', async () => {
     const state: { run?: ScriptedRun } = {};
     const run = await scripted.run(
       { stages: stages({ name: 'one', workflows: [workflow([spread('x'), spread('y'), 'last'])] }) },
@@ -79,7 +79,7 @@ describe('actions per cluster', () => {
     });
   });
 
-  it('roll through the clusters as many at once as is said, and start no more after a failure [S3.43]', async () => {
+  it('respect the concurrency limit and start no more clusters after a failure [S3.43]', async () => {
     const run = await scripted.run(
       {
         stages: stages({
@@ -105,7 +105,7 @@ describe('actions per cluster', () => {
     ]);
   });
 
-  it('go on elsewhere with Continue, and leave the rest of the order out where a cluster failed', async () => {
+  it('continue in other clusters with Continue, and skip later actions in the failed cluster', async () => {
     const run = await scripted.run(
       {
         stages: stages({
@@ -124,7 +124,7 @@ describe('actions per cluster', () => {
     expect(inClusters(actionOf(ended, 1))).toEqual(['ns/a Skipped DependencyFailed', 'ns/b Succeeded']);
   });
 
-  it('that are hooks end in every cluster although one failed', async () => {
+  it('that are hooks finish in all other clusters when one cluster fails', async () => {
     const hook = (name: string) => spread(name, { perCluster: { limit: 1, independent: true } });
     const run = await scripted.run(
       { stages: stages({ name: 'one', workflows: [workflow([hook('x'), hook('y'), 'last'])] }) },
@@ -139,7 +139,7 @@ describe('actions per cluster', () => {
     expect(phasesOf(ended)[0]).toContain('last=Skipped/FailFast');
   });
 
-  it('leave out a cluster that was taken out before its turn', async () => {
+  it('skip a cluster that was removed before its turn', async () => {
     const run = await scripted.run(
       { stages: stages({ name: 'one', workflows: [workflow([spread('x')])] }) },
       {
@@ -151,11 +151,11 @@ describe('actions per cluster', () => {
     expect(inClusters(actionOf(ended, 0))).toEqual(['ns/a Skipped ClusterGone', 'ns/b Succeeded']);
     expect(actionOf(ended, 0)).toMatchObject({
       phase: 'Succeeded',
-      message: '1 of 2 clusters done; not in ns/a: not there any more',
+      message: '1 of 2 clusters done; skipped in ns/a: no longer exists',
     });
   });
 
-  it('without clusters, or that a condition skips, never begin', async () => {
+  it('never start if no cluster matches or their condition is false', async () => {
     const run = await scripted.run(
       {
         stages: stages({
@@ -176,7 +176,7 @@ describe('actions per cluster', () => {
     expect(actionOf(ended, 1).effect).toBe('None');
   });
 
-  it('wait for the whole action before them whose outputs they read', async () => {
+  it('wait for an earlier action to finish in all clusters if they read its outputs', async () => {
     const run = await scripted.run(
       { stages: stages({ name: 'one', workflows: [workflow([spread('x'), spread('y', { uses: ['x'] })])] }) },
       { 'targets x': clusters('a', 'b'), 'targets y': clusters('a') },
@@ -187,7 +187,7 @@ describe('actions per cluster', () => {
     );
   });
 
-  it('[F3] are refused before anything is touched where the run would come to too many actions [S3.44]', async () => {
+  it('fail without any effect if the run would exceed its action limit [S3.44]', async () => {
     const named = (count: number): Script[string] =>
       clusters(...Array.from({ length: count }, (_, index) => `c${index}`));
     const run = await scripted.run(
@@ -204,12 +204,12 @@ describe('actions per cluster', () => {
     expect(ended[1]?.workflowExecutions?.[0]?.actionStatuses?.[0]).toMatchObject({
       reason: 'TooManyClusters',
       effect: 'None',
-      message: expect.stringMatching(/^1998 clusters match, and the run has room for 1997 more/) as string,
+      message: expect.stringMatching(/^1998 clusters match, but the run can take only 1997 more/) as string,
     });
     expect(run.recording.events.filter((event) => event.startsWith('start y'))).toEqual([]);
   });
 
-  it('are interrupted by a cancel, settled where they ran, and leave the other clusters alone', async () => {
+  it('are interrupted by a cancel, settled where they were running and skipped in the remaining clusters', async () => {
     const run = await scripted.run(
       {
         stages: stages({
@@ -231,7 +231,7 @@ describe('actions per cluster', () => {
     expect(actionOf(ended, 0)).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Done' });
   });
 
-  it('are tried again by a person only where they did not succeed, in a new round [S3.43]', async () => {
+  it('are retried manually in a new round, only in clusters where they did not succeed [S3.43]', async () => {
     const rounds: string[] = [];
     const counted = (name: string, failing: boolean) => (task: { round: number }) => {
       rounds.push(`${name} ${task.round}`);
@@ -260,7 +260,7 @@ describe('actions per cluster', () => {
     expect(inClusters(actionOf(ended, 1))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
   });
 
-  it('are undone in every cluster that they may have had an effect in, and only there', async () => {
+  it('are undone only in the clusters where they may have taken effect', async () => {
     const list = stages({
       name: 'one',
       workflows: [workflow([spread('x', { capture: true, perCluster: { limit: 1 } })])],
@@ -271,7 +271,7 @@ describe('actions per cluster', () => {
         'targets x': clusters('a', 'b', 'c'),
         'x@ns/a': (task) =>
           Promise.resolve({ outputs: { ...made('x-a').outputs, priorRef: task.prior } } as never),
-        'x@ns/b': { phase: 'Failed', reason: 'Timeout', message: 'no end', effect: 'Unknown' },
+        'x@ns/b': { phase: 'Failed', reason: 'Timeout', message: 'timed out', effect: 'Unknown' },
       },
     );
     const { stages: statuses } = await target.result();

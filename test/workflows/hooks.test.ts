@@ -25,7 +25,7 @@ const slow = async () => {
 };
 
 describe('hooks of a run', () => {
-  it('come before and after the other actions, wherever they stand, and those of other modes are Skipped [S1.21]', async () => {
+  it('run before and after the other actions regardless of list position, and are skipped in other modes [S1.21]', async () => {
     const run = await scripted.run({
       stages: stages({
         name: 'one',
@@ -51,7 +51,7 @@ describe('hooks of a run', () => {
     ]);
   });
 
-  it('hold back a graph too, and what depends on a hook of another mode goes on [S1.21]', async () => {
+  it('also order a graph, and do not block their dependents when skipped in another mode [S1.21]', async () => {
     const run = await scripted.run(
       {
         stages: stages({
@@ -101,7 +101,7 @@ describe('rollback hooks', () => {
     return scripted.run({ run: run as never, undo, undoStatuses: undo.map((stage) => stage.status) }, script);
   };
 
-  it('run around a Revert, in mode Rollback and as work of the Revert [S1.21]', async () => {
+  it('run before and after a Revert, as its own actions in Rollback mode [S1.21]', async () => {
     const seen: unknown[] = [];
     const run = await revert({
       begin: (task) => {
@@ -121,7 +121,7 @@ describe('rollback hooks', () => {
     expect(run.recording.finish).toMatchObject({ undone: ['0/0/2', '0/0/3'], unreverted: [] });
   });
 
-  it('stop it when one fails: nothing is undone after a failed pre hook, and the next Revert runs it again', async () => {
+  it('stop the Revert before anything is undone if a pre hook fails', async () => {
     const run = await revert({ begin: { phase: 'Failed' } });
     const result = await run.result();
     expect(run.recording.events.filter((event) => event.startsWith('start'))).toEqual(['start begin']);
@@ -129,7 +129,7 @@ describe('rollback hooks', () => {
     expect(run.recording.finish).toMatchObject({ undone: [], unreverted: ['0/0/2', '0/0/3'] });
   });
 
-  it('run around the rollback inside a failed run', async () => {
+  it('also run around the rollback of a failed run', async () => {
     const run = await scripted.run(
       {
         onFailure: 'Rollback',
@@ -150,7 +150,7 @@ describe('rollback hooks', () => {
   });
 });
 
-describe('clean-up of hooks', () => {
+describe('hook cleanup', () => {
   const created = { created: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'c', uid: 'u' }] };
   const all = { beforeCreate: true, onSuccess: true, onFailure: true } as const;
   const run = async (cleanup: ActionInput['cleanup'], script: Script) => {
@@ -165,7 +165,7 @@ describe('clean-up of hooks', () => {
     };
   };
 
-  it('makes room before, and removes after success or failure what the end asks for', async () => {
+  it('deletes leftovers before the action, and its objects after success or failure as configured', async () => {
     const succeeded = await run(all, { a: { outputs: created, message: 'made' } });
     expect(succeeded.events).toEqual(['clean before a', 'start a', 'Succeeded a', 'clean after a']);
     expect(succeeded.action).toMatchObject({
@@ -182,7 +182,7 @@ describe('clean-up of hooks', () => {
     expect(nothing.events).toEqual(['clean before a', 'start a', 'Succeeded a']);
   });
 
-  it('fails the action before it begins when there is no room, and leaves its end as it is when something stays [S1.22]', async () => {
+  it('fails the action if the cleanup before it fails, but keeps its result if the cleanup after it fails [S1.22]', async () => {
     const stuck = { kind: 'failed', reason: 'HookCleanupFailed', message: 'still Terminating' } as const;
     const before = await run(all, { 'clean before a': stuck });
     expect(before.events).toEqual(['clean before a']);

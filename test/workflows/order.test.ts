@@ -23,7 +23,7 @@ const slow = (ms: number) => async () => {
 };
 
 describe('order of stages', () => {
-  it('without dependsOn is list order [S4.1]', async () => {
+  it('follows the list without dependsOn [S4.1]', async () => {
     const run = await scripted.run({
       maxConcurrentStages: 5,
       stages: stages(
@@ -39,7 +39,7 @@ describe('order of stages', () => {
     expect(result.stages.map((stage) => stage.order)).toEqual([1, 2]);
   });
 
-  it('with dependsOn is a graph, forward references allowed, one at a time unless maxConcurrentStages says more [S4.2]', async () => {
+  it('follows the dependsOn graph, including forward references, one stage at a time unless maxConcurrentStages is higher [S4.2]', async () => {
     const list = stages(
       { name: 'last', dependsOn: ['left', 'right'], workflows: [workflow(['z'])] },
       { name: 'left', workflows: [workflow(['l'])] },
@@ -54,7 +54,7 @@ describe('order of stages', () => {
     expect(two.recording.events.at(-1)).toBe('Succeeded z');
   });
 
-  it('goes on after a stage that its own condition skipped [S4.10]', async () => {
+  it('continues after a stage that was skipped by its condition [S4.10]', async () => {
     const run = await scripted.run({
       stages: stages(
         { name: 'one', when: 'false', workflows: [workflow(['a'])] },
@@ -112,7 +112,7 @@ describe('order of workflows and actions', () => {
     expect(run.recording.events.at(-1)).toBe('Succeeded z');
   });
 
-  it('records prior state before an action that changes what is there [S3.15]', async () => {
+  it('records prior state before an action that modifies existing objects [S3.15]', async () => {
     const run = await scripted.run({
       stages: stages({ name: 'one', workflows: [workflow([action('a', { capture: true })])] }),
     });
@@ -134,7 +134,7 @@ describe('failure policies', () => {
       ['s=Failed(Failed:bad=Failed/Test,b=Succeeded)'],
     ],
     [
-      'workflow Continue skips what depends on a failed action, and what depends on that',
+      'workflow Continue skips the dependents of a failed action, transitively',
       {
         stages: stages({
           name: 's',
@@ -154,7 +154,7 @@ describe('failure policies', () => {
       ['s=Failed(Failed:bad=Failed/Test,b=Skipped/DependencyFailed,c=Skipped/DependencyFailed,d=Succeeded)'],
     ],
     [
-      'stage Stop starts nothing more in a sequential stage',
+      'stage Stop starts no more workflows in a sequential stage',
       { stages: stages({ name: 's', workflows: [workflow(['bad']), workflow(['b'])] }) },
       ['s=Failed(Failed:bad=Failed/Test | Skipped:b=Skipped/StageFailed)'],
     ],
@@ -182,7 +182,7 @@ describe('failure policies', () => {
       ['s=Failed(Failed:bad=Failed/Test | Failed:endless=Failed/StageFailed,b=Skipped/StageFailed)'],
     ],
     [
-      'stage Continue runs all workflows, and the plan goes on',
+      'stage Continue runs all workflows, and the plan continues',
       {
         stages: stages(
           { name: 's', failurePolicy: 'Continue', workflows: [workflow(['bad']), workflow(['b'])] },
@@ -244,7 +244,7 @@ describe('failure policies', () => {
     for (const stage of result.stages) expect(stage.completionTime).toBeDefined();
   });
 
-  it('fails a run in which nothing was executed and nothing was meant to be skipped [S4.11]', async () => {
+  it('fails a run in which nothing was executed and nothing was skipped intentionally [S4.11]', async () => {
     const run = await scripted.run({ stages: stages({ name: 's', workflows: [] }) });
     expect(await run.result()).toMatchObject({ phase: 'Failed', reason: 'NothingExecuted' });
   });

@@ -1,4 +1,4 @@
-/** How often a run tells its progress, as the bridge asks for it. */
+/** A run reports its progress at the pace that the bridge requests. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { action, stages, startScriptedWorker, workflow } from '../support/scripted.js';
 import type { ScriptedRun, ScriptedWorker } from '../support/scripted.js';
@@ -21,14 +21,14 @@ const slowly = stages(
 const toldBy = (run: ScriptedRun) => run.recording.mirrors.map(({ from }) => from);
 
 describe.concurrent('a run', () => {
-  it('tells what changes while nobody asks for less [S6.6]', async ({ expect }) => {
+  it('reports changes as they happen unless the bridge slows it down [S6.6]', async ({ expect }) => {
     const run = await scripted.run({ stages: slowly });
     await run.result();
     expect(toldBy(run).filter((from) => from === 0).length).toBeGreaterThan(2);
     expect(toldBy(run)).toContain(1);
   });
 
-  it('tells as rarely as the answer to a step asks for, in stages that begin later too', async ({
+  it('slows down to the pace in the bridge\'s response, including in later stages', async ({
     expect,
   }) => {
     const run = await scripted.run({ stages: slowly });
@@ -39,7 +39,7 @@ describe.concurrent('a run', () => {
     expect(toldBy(run)).not.toContain(1);
   });
 
-  it('begins as late as the start asks for, and is told in whole by its end', async ({ expect }) => {
+  it('delays its first report as the start input specifies, and reports every stage when it finishes', async ({ expect }) => {
     const run = await scripted.run({
       stages: slowly,
       mirror: { debounceMs: 50, intervalMs: 100, pace: { beginMs: NEVER_MS, intervalMs: 0 } },

@@ -27,7 +27,7 @@ const list = () =>
     { name: 'three', when: 'false', workflows: [workflow([job('e')])] },
   );
 
-/** What the bridge makes of a target: the undo, and every stage's initial status. */
+/** Builds what the bridge derives from a Revert's target: the undo plan and the initial status of every stage. */
 function inverse(statuses: StageStatus[], undone: string[] = []) {
   const undo = planUndo({ stages: list(), statuses, undone });
   const initial = list().map(
@@ -72,7 +72,7 @@ describe('revert', () => {
     expect(phasesOf(result.stages)[2]).toBe('three=Skipped(Skipped:e=Skipped/NothingToUndo)');
   });
 
-  it('includes attempted actions of unknown effect and leaves out those without one [S5.46]', async () => {
+  it('undoes attempted actions with an unknown effect and skips those with no effect [S5.46]', async () => {
     const statuses = await executed({
       c: { phase: 'Failed', effect: 'Unknown' },
       d: { phase: 'Failed', effect: 'None' },
@@ -84,7 +84,7 @@ describe('revert', () => {
     expect(undone).not.toContain('start undo d');
   });
 
-  it('stops at the first failure, lists what is left, and goes on there the next time [S5.48]', async () => {
+  it('stops at the first failure, lists the remaining actions and resumes there the next time [S5.48]', async () => {
     const statuses = await executed();
     const first = await revert(statuses, { 'undo b': { phase: 'Failed', message: 'locked' } });
     const result = await first.result();
@@ -101,7 +101,7 @@ describe('revert', () => {
     ]);
   });
 
-  it('can be cancelled, and what is left can be undone later', async () => {
+  it('can be cancelled, and lists the actions that remain to be undone', async () => {
     const statuses = await executed();
     const run = await revert(statuses, { 'undo b': () => untilCancelled() });
     await expect.poll(() => run.recording.events, { timeout: 60_000 }).toContain('start undo b');
@@ -112,7 +112,7 @@ describe('revert', () => {
     for (const stage of result.stages) expect(stage.completionTime).toBeDefined();
   });
 
-  it('of a run cut short undoes the interrupted action first', async () => {
+  it('of an interrupted run undoes the interrupted action first', async () => {
     const statuses = await executed();
     const cut = statuses.map((status, index) =>
       index === 1

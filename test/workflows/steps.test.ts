@@ -1,4 +1,4 @@
-/** Actions that are conditions of the workflow itself: timers, approvals, nested plans. */
+/** Actions that the workflow itself waits for: timers, approvals and nested plans. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
@@ -33,16 +33,16 @@ const timer = (name: string, ms?: number, extra: Partial<ActionInput> = {}) =>
     ...extra,
   });
 
-/** Waits until status shows this text. */
+/** Waits until a status update contains `text`. */
 async function shows(run: ScriptedRun, text: string): Promise<void> {
   await pollFor(`status to show ${text}`, () => JSON.stringify(run.recording.mirrors).includes(text));
 }
 
-describe('a wait for a time', () => {
-  it('is a timer between its neighbours, shown while it runs, without an activity [S3.55]', async () => {
+describe('a timed Wait', () => {
+  it('runs in order as a timer without an activity, and appears in status [S3.55]', async () => {
     const began = Date.now();
     const run = await scripted.run({ stages: one('a', timer('pause', 1500), 'b') });
-    await shows(run, 'waits until');
+    await shows(run, 'waiting until');
     const result = await run.result();
     expect(Date.now() - began).toBeGreaterThanOrEqual(1500);
     expect(phasesOf(result.stages)).toEqual([
@@ -52,9 +52,9 @@ describe('a wait for a time', () => {
     expect(run.recording.events).toEqual(['start a', 'Succeeded a', 'start b', 'Succeeded b']);
   });
 
-  it('ends at once with a cancel', async () => {
+  it('ends immediately on a cancel', async () => {
     const run = await scripted.run({ stages: one(timer('pause', 3_600_000), 'b') });
-    await shows(run, 'waits until');
+    await shows(run, 'waiting until');
     const asked = Date.now();
     await run.handle.signal('cancel');
     const result = await run.result();
@@ -65,15 +65,15 @@ describe('a wait for a time', () => {
     ]);
   });
 
-  it('outlasts a cancel when it may not be interrupted', async () => {
+  it('runs to completion after a cancel if it is not interruptible', async () => {
     const run = await scripted.run({ stages: one(timer('pause', 1500, { interruptible: false }), 'b') });
-    await shows(run, 'waits until');
+    await shows(run, 'waiting until');
     await run.handle.signal('cancel');
     const result = await run.result();
     expect(phasesOf(result.stages)).toEqual(['one=Failed(Failed:pause=Succeeded,b=Skipped/Cancelled)']);
   });
 
-  it('asks first where outputs or a condition decide', async () => {
+  it('first calls the decide activity if it depends on outputs or a condition', async () => {
     const run = await scripted.run(
       { stages: one(timer('known'), timer('not'), timer('bad'), 'b') },
       {
@@ -99,12 +99,12 @@ describe('a wait for a time', () => {
   });
 });
 
-describe('a message that is not required', () => {
-  it('is passed over when it cannot be delivered, and what depends on it goes on [S3.56]', async () => {
+describe('an optional notification', () => {
+  it('is skipped if it cannot be delivered, and its dependents still run [S3.56]', async () => {
     const tell = action('tell', { type: 'Notify', optional: true, harmless: true });
     const run = await scripted.run(
       { stages: one(tell, action('b', { dependsOn: ['tell'] })) },
-      { tell: { phase: 'Failed', reason: 'Unreachable', message: 'nobody there' } },
+      { tell: { phase: 'Failed', reason: 'Unreachable', message: 'connection refused' } },
     );
     const result = await run.result();
     expect(result.phase).toBe('Succeeded');
@@ -112,7 +112,7 @@ describe('a message that is not required', () => {
       'one=Succeeded(Succeeded:tell=Skipped/NotDelivered,b=Succeeded)',
     ]);
     const [told] = result.stages[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
-    expect(told?.message).toBe('nobody there');
+    expect(told?.message).toBe('connection refused');
   });
 
   it('fails the run when it is required', async () => {
@@ -155,7 +155,7 @@ describe('an approval', () => {
       { run: { requestedBy: 'alice' } as never, stages: one('a', approval(), 'b') },
       { 'decide ok': asked(more) },
     );
-    await shows(run, 'waits for approval (0/');
+    await shows(run, 'waiting for approval (0/');
     return run;
   };
   const ended = async (run: ScriptedRun) => {
@@ -163,14 +163,14 @@ describe('an approval', () => {
     return list[0]?.workflowExecutions?.[0]?.actionStatuses?.[1];
   };
 
-  it('waits for enough different persons, and not for who asked for the run', async () => {
+  it('waits for a quorum of distinct approvers, excluding the requester', async () => {
     const run = await start({ quorum: 2 });
     await answer(run, 'alice');
     await shows(run, "alice requested this execution and cannot approve it");
     await answer(run, 'mallory', { groups: ['dev'] });
     await shows(run, 'mallory is not among the approvers');
     await answer(run, 'bob', { comment: 'fine', id: 'once' });
-    await shows(run, 'waits for approval (1/2)');
+    await shows(run, 'waiting for approval (1/2)');
     await answer(run, 'bob', { id: 'once' });
     await answer(run, 'bob');
     await shows(run, "bob has already answered");
@@ -216,7 +216,7 @@ describe('an approval', () => {
     });
   });
 
-  it('hears nothing that was said before it asked', async () => {
+  it('ignores answers that were sent before it started waiting', async () => {
     let goOn = (): void => undefined;
     const before = new Promise<object>((resolve) => {
       goOn = () => {
@@ -230,12 +230,12 @@ describe('an approval', () => {
     await shows(run, 'Running');
     await answer(run, 'bob', { id: 'early' });
     goOn();
-    await shows(run, 'waits for approval (0/');
+    await shows(run, 'waiting for approval (0/');
     await answer(run, 'bob', { id: 'early' });
     expect(await ended(run)).toMatchObject({ phase: 'Failed', reason: 'ApprovalExpired' });
   });
 
-  it('ends at once with a cancel', async () => {
+  it('ends immediately on a cancel', async () => {
     const run = await start();
     await run.handle.signal('cancel');
     expect(await ended(run)).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
@@ -250,7 +250,7 @@ describe('a nested plan', () => {
   const waits = (phase: string) => ({ kind: 'waiting', ref: ref(phase), message: `child is ${phase}` });
   const ends = (outcome: object) => ({ kind: 'ended', outcome });
   const succeeded = ends({ phase: 'Succeeded', outputs: { planExecutionRef: ref('Succeeded') } });
-  /** Looks answered in order, the last one again and again; one that asks for the end gets `stopped`. */
+  /** Answers polls in order and repeats the last answer. Polls that request a stop are answered from `stopped`. */
   const looks = (answers: object[], stopped?: object[]) => {
     const left = [...answers];
     const ending = [...(stopped ?? [])];
@@ -263,7 +263,7 @@ describe('a nested plan', () => {
   const look = (run: ScriptedRun, part = 's0') =>
     scripted.signal(`${run.handle.workflowId}/${part}`, 'look', undefined);
 
-  it('runs between its neighbours, shown while it runs, and is looked at when somebody says so', async () => {
+  it('runs in order, appears in status and is polled on a refresh signal', async () => {
     const run = await scripted.run(
       { stages: one('a', nested(), 'b') },
       { 'look sub': looks([waits('Pending'), waits('Running'), succeeded]) },
@@ -274,7 +274,7 @@ describe('a nested plan', () => {
     await shows(run, 'child is Running');
     await look(run);
     const result = await run.result();
-    // Two looks that nobody asked for would take twice the shortest pause of two seconds.
+    // Without the signals, two polls would take twice the minimum interval of two seconds.
     expect(Date.now() - began).toBeLessThan(3900);
     expect(phasesOf(result.stages)).toEqual([
       'one=Succeeded(Succeeded:a=Succeeded,sub=Succeeded,b=Succeeded)',
@@ -287,7 +287,7 @@ describe('a nested plan', () => {
     ]);
   });
 
-  it('is looked at after a while though nobody says so', async () => {
+  it('is polled periodically without a refresh signal', async () => {
     const run = await scripted.run(
       { stages: one(nested()) },
       { 'look sub': looks([waits('Running'), succeeded]) },
@@ -295,7 +295,7 @@ describe('a nested plan', () => {
     expect((await run.result()).phase).toBe('Succeeded');
   });
 
-  it('fails the run as it has failed', async () => {
+  it('fails the run when it fails', async () => {
     const run = await scripted.run(
       { stages: one(nested(), 'b') },
       { 'look sub': looks([ends({ phase: 'Failed', reason: 'PlanBusy', message: 'busy', effect: 'None' })]) },
@@ -307,7 +307,7 @@ describe('a nested plan', () => {
 
   const cut = ends({ phase: 'Failed', reason: 'PlanCancelled', message: 'was cancelled', effect: 'Done' });
 
-  it('is ended by a cancel, which waits for that [S3.58]', async () => {
+  it('is stopped by a cancel, and the run waits until it has ended [S3.58]', async () => {
     const run = await scripted.run(
       { stages: one(nested(), 'b') },
       { 'look sub': looks([waits('Running')], [waits('Running'), waits('Running'), cut]) },
@@ -324,7 +324,7 @@ describe('a nested plan', () => {
     expect(run.recording.events.filter((event) => event === 'look sub stop')).toHaveLength(3);
   });
 
-  it('that has succeeded in the moment of the cancel has succeeded', async () => {
+  it('counts as succeeded if it succeeds just as the cancel arrives', async () => {
     const run = await scripted.run(
       { stages: one(nested(), 'b') },
       { 'look sub': looks([waits('Running')], [succeeded]) },
@@ -336,7 +336,7 @@ describe('a nested plan', () => {
     ]);
   });
 
-  it('is ended at its timeout', async () => {
+  it('is stopped when it times out', async () => {
     const run = await scripted.run(
       { stages: one(nested({ step: { kind: 'plan', timeoutMs: 1000 } })) },
       { 'look sub': looks([waits('Running')], [cut]) },
@@ -345,11 +345,11 @@ describe('a nested plan', () => {
     expect(status).toMatchObject({
       phase: 'Failed',
       reason: 'Timeout',
-      message: 'no end within its timeout of 1s; was cancelled',
+      message: 'timed out after 1s; was cancelled',
     });
   });
 
-  it('is ended by the failure of another workflow with FailFast', async () => {
+  it('is stopped when another workflow fails with FailFast', async () => {
     const run = await scripted.run(
       {
         stages: stages({
@@ -364,7 +364,7 @@ describe('a nested plan', () => {
     expect(phasesOf((await run.result()).stages)[0]).toContain('sub=Failed/StageFailed');
   });
 
-  it('is told of a cancel with force, also of one that comes after another', async () => {
+  it('receives a forced cancel, even after an earlier cancel', async () => {
     let forced = 0;
     const run = await scripted.run(
       { stages: one(nested(), 'b') },
@@ -385,7 +385,7 @@ describe('a nested plan', () => {
     expect(forced).toBe(1);
   });
 
-  it('may be let go on by a cancel', async () => {
+  it('continues after a cancel if it is not interruptible', async () => {
     const run = await scripted.run(
       { stages: one(nested({ interruptible: false }), 'b') },
       { 'look sub': looks([waits('Running'), succeeded], [cut]) },
@@ -397,7 +397,7 @@ describe('a nested plan', () => {
     ]);
   });
 
-  /** A revert of a run of these actions, in which the nested plan has succeeded. */
+  /** Runs the stages with a nested plan that succeeds, then starts a Revert of that run. */
   async function reverted(list: StageInput[], script: Script, more: Partial<RunInput> = {}) {
     const target = await scripted.run({ stages: list }, { 'look sub': looks([succeeded]) });
     const { stages: statuses } = await target.result();
@@ -413,7 +413,7 @@ describe('a nested plan', () => {
     );
   }
 
-  it('is undone within its time or that of any undo, whichever is longer [S3.58] [S5.55]', async () => {
+  it('is undone within its own timeout or the undo timeout, whichever is longer [S3.58] [S5.55]', async () => {
     const bounds = { undoStepMs: 1000, settleMs: 60_000, pauseReminderMs: 500 };
     const list = one(nested({ step: { kind: 'plan', timeoutMs: 500 } }));
     const run = await reverted(list, { 'look undo sub': looks([waits('Running')], [cut]) }, { bounds });
@@ -422,7 +422,7 @@ describe('a nested plan', () => {
     expect(result.stages[0]?.workflowExecutions?.[0]?.actionStatuses?.[0]).toMatchObject({
       phase: 'Failed',
       reason: 'Timeout',
-      message: 'no end within its timeout of 1s; was cancelled',
+      message: 'timed out after 1s; was cancelled',
     });
   });
 
@@ -433,7 +433,7 @@ describe('a nested plan', () => {
     expect((await run.result()).phase).toBe('Cancelled');
   });
 
-  it('is undone in its turn, shown meanwhile, and without the time of the action', async () => {
+  it('is undone in order, appears in status meanwhile and is not limited by the action\'s shorter timeout', async () => {
     const list = one('a', nested({ step: { kind: 'plan', timeoutMs: 500 } }), action('z', { type: 'Job' }));
     const run = await reverted(list, { 'look undo sub': looks([waits('Running'), succeeded], [cut]) });
     await shows(run, 'child is Running');

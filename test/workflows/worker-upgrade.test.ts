@@ -1,6 +1,6 @@
 /**
- * A worker is upgraded in the middle of runs: a change of workflow code that is guarded goes unseen, and one that is not is
- * seen, said and got out of.
+ * Upgrades the worker while runs are in progress. A change to workflow code that is guarded by `patched` does not
+ * affect them. An unguarded change is detected and reported, and the run can be terminated.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -24,7 +24,7 @@ beforeAll(async () => {
   [stack, recorder, replica, folder] = await Promise.all([
     openStack('upgrade'),
     startRecorder(),
-    // One that looks at runs every second.
+    // This bridge replica checks runs every second.
     startReplica(),
     mkdtemp(join(tmpdir(), 'drover-upgrade-')),
   ]);
@@ -37,7 +37,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Replaces exactly one place of a text. */
+/** Replaces one match in `text`, and fails if there is none. */
 function change(text: string, from: RegExp, to: string): string {
   const changed = text.replace(from, to);
   expect(changed).not.toBe(text);
@@ -52,7 +52,7 @@ async function upgrade(buildId: string, edit: (code: string) => string): Promise
   await heal({}, { DROVER_WORKFLOW_BUNDLE: path, DROVER_BUILD_ID: buildId });
 }
 
-/** A step that each stage begins with from now on, but for those that are under way. */
+/** Adds a step at the start of each stage, guarded so that stages in progress skip it. */
 const guarded = (code: string): string =>
   change(
     code,
@@ -60,7 +60,7 @@ const guarded = (code: string): string =>
     "$1 if ((0,$3.patched)('upgraded')) await (0,$3.sleep)(20);$2$3",
   );
 
-/** Another activity for HTTP actions, without a guard: histories that have begun one do not fit any more. */
+/** Changes the activity for HTTP actions without a guard, so histories that started one no longer replay. */
 const unguarded = (code: string): string =>
   change(code, /isAcronym \? type\.toLowerCase\(\)/, "isAcronym ? 'notify'");
 
@@ -70,9 +70,9 @@ const workflowIdOf = (execution: DRPlanExecution): string => execution.status?.t
 const stateOf = async (workflowId: string): Promise<string> =>
   (await stack.temporal.workflow.getHandle(workflowId).describe()).status.name;
 
-describe('an upgrade of the worker under running runs', () => {
+describe('a worker upgrade during runs', () => {
   it(
-    'goes unseen where the change is guarded, and ends by --terminate where it is not [S5.51] [S5.59] [S6.21]',
+    'does not affect a run if the change is guarded, and otherwise requires --terminate [S5.51] [S5.59] [S6.21]',
     { tags: ['nightly'] },
     async () => {
       const [torn, whole] = [unique('torn'), unique('whole')];
@@ -107,7 +107,7 @@ describe('an upgrade of the worker under running runs', () => {
       );
       expect(progressing(failing)?.message).toMatch(
         new RegExp(
-          `/s0".*no effect.*build that began the run, ".*drover cancel ${failing.metadata.name} .*--terminate`,
+          `/s0".*no effect.*build that started the run, ".*drover cancel ${failing.metadata.name} .*--terminate`,
         ),
       );
       const { code, out, err } = await drover(
@@ -127,7 +127,7 @@ describe('an upgrade of the worker under running runs', () => {
       expect(ended.status).toMatchObject({
         phase: 'Failed',
         reason: 'RunTerminated',
-        message: expect.stringMatching(/was terminated as .* asked/) as string,
+        message: expect.stringMatching(/was terminated at the request of .+;/) as string,
         cancelRequest: { via: 'Annotation' },
         summary: { failedStages: 1, runningStages: 0 },
       });

@@ -2,17 +2,17 @@ import { describe, expect, it } from 'vitest';
 import { inLanes, runInTurn } from './lanes.js';
 import type { Turn } from './lanes.js';
 
-/** Work that a test ends when it wants to. */
+/** Creates work items that the test finishes or fails explicitly. */
 function createWork() {
   const open = new Map<number, { resolve: () => void; reject: (error: Error) => void }>();
   const begun: number[] = [];
   const settle = async (index: number, how: 'resolve' | 'reject'): Promise<void> => {
     const entry = open.get(index);
-    if (entry === undefined) throw new Error(`${index} does not run`);
+    if (entry === undefined) throw new Error(`${index} is not running`);
     open.delete(index);
     if (how === 'resolve') entry.resolve();
     else entry.reject(new Error(`${index} broke`));
-    // Everything that follows from it happens in microtasks.
+    // Flush the microtasks that result from it.
     await new Promise((resolve) => setImmediate(resolve));
   };
   return {
@@ -28,8 +28,8 @@ function createWork() {
   };
 }
 
-describe('inLanes', () => {
-  it('runs at most as many at once as there are lanes, in order', async () => {
+describe('forEachConcurrently', () => {
+  it('starts items in order, up to the concurrency limit', async () => {
     const work = createWork();
     const all = inLanes([0, 1, 2, 3], 2, work.body);
     expect(work.running()).toEqual([0, 1]);
@@ -42,7 +42,7 @@ describe('inLanes', () => {
     expect(work.begun).toEqual([0, 1, 2, 3]);
   });
 
-  it('needs no lane for nothing, and no more lanes than items', async () => {
+  it('handles an empty list and a limit above the number of items', async () => {
     await inLanes([], 5, () => Promise.reject(new Error('nothing was to be done')));
     const work = createWork();
     const all = inLanes([0], 5, work.body);
@@ -61,8 +61,8 @@ describe('inLanes', () => {
   });
 });
 
-describe('runInTurn', () => {
-  /** Items of which each waits for those named, with a limit. */
+describe('runWhenReady', () => {
+  /** Starts items that each wait for the listed dependencies, under a concurrency limit. */
   function begin(
     needs: readonly (readonly number[])[],
     { limit = 10, stopped, refused }: { limit?: number; stopped?: () => boolean; refused?: number } = {},
@@ -95,7 +95,7 @@ describe('runInTurn', () => {
     return { work, done, phases: () => items.map(({ phase }) => phase), rounds: () => rounds };
   }
 
-  it('starts what has nothing to wait for, and the rest as its needs end', async () => {
+  it('starts items without dependencies first, and the others as their dependencies finish', async () => {
     const { work, done } = begin([[], [0], [], [1, 2]]);
     expect(work.running()).toEqual([0, 2]);
     await work.end(0);
@@ -107,7 +107,7 @@ describe('runInTurn', () => {
     await done;
   });
 
-  it('lets an item wait for a free lane', async () => {
+  it('makes an item wait for a free concurrency slot', async () => {
     const { work, done } = begin([[], [], []], { limit: 2 });
     expect(work.running()).toEqual([0, 1]);
     await work.end(1);
@@ -117,7 +117,7 @@ describe('runInTurn', () => {
     await done;
   });
 
-  it('skips what is left after a stop, and lets what runs end', async () => {
+  it('skips pending items after a stop and lets running ones finish', async () => {
     let stop = false;
     const { work, done, phases } = begin([[], [], [0]], { stopped: () => stop });
     stop = true;
@@ -128,14 +128,14 @@ describe('runInTurn', () => {
     expect(work.begun).toEqual([0, 1]);
   });
 
-  it('decides dependants that stand earlier in the list at once', async () => {
+  it('immediately skips dependents that appear earlier in the list', async () => {
     const { work, done, phases } = begin([[2], [0], [3], []], { refused: 3 });
     await done;
     expect(work.begun).toEqual([]);
     expect(phases()).toEqual(['Skipped', 'Skipped', 'Skipped', 'Skipped']);
   });
 
-  it('tells of every end before the next item begins', async () => {
+  it('reports each finished item before the next one starts', async () => {
     const { work, done, rounds } = begin([[], [0]], { limit: 1 });
     await work.end(0);
     expect(rounds()).toBe(1);
@@ -144,7 +144,7 @@ describe('runInTurn', () => {
     expect(rounds()).toBe(2);
   });
 
-  it('ends where everything waits for what never comes', async () => {
+  it('returns if all remaining items wait for each other', async () => {
     const { work, done, phases } = begin([[1], [0]]);
     await done;
     expect(work.begun).toEqual([]);

@@ -6,7 +6,7 @@ interface Update {
   text: string;
 }
 
-it('gives what was never sent, once', () => {
+it('returns each unsent update once', () => {
   const outbox = createOutbox<Update>();
   outbox.put({ index: 0, text: 'a' });
   outbox.put({ index: 1, text: 'b' });
@@ -15,7 +15,7 @@ it('gives what was never sent, once', () => {
   expect(outbox.hasUnsent()).toBe(false);
 });
 
-it('keeps what was sent until it is acknowledged', () => {
+it('keeps a sent update until it is acknowledged', () => {
   const outbox = createOutbox<Update>();
   outbox.put({ index: 0, text: 'a' });
   const batch = outbox.take();
@@ -24,7 +24,7 @@ it('keeps what was sent until it is acknowledged', () => {
   expect(outbox.rest()).toEqual([]);
 });
 
-it('keeps a word that came after the one that is acknowledged', () => {
+it('keeps an update that is newer than the acknowledged one', () => {
   const outbox = createOutbox<Update>();
   outbox.put({ index: 0, text: 'a' });
   const batch = outbox.take();
@@ -34,7 +34,7 @@ it('keeps a word that came after the one that is acknowledged', () => {
   expect(outbox.take()).toEqual([{ index: 0, text: 'b' }]);
 });
 
-it('fills a payload as far as fits, and sends what is too large for any by itself', () => {
+it('fills a batch up to the payload limit and sends an oversized update alone', () => {
   const outbox = createOutbox<Update>();
   const large = 'x'.repeat(400_000);
   outbox.put({ index: 0, text: large });
@@ -45,7 +45,7 @@ it('fills a payload as far as fits, and sends what is too large for any by itsel
   expect(outbox.hasUnsent()).toBe(false);
 });
 
-it('is not too large with a single word, which cannot be split', () => {
+it('does not count a single update as too large, because it cannot be split', () => {
   const outbox = createOutbox<Update>();
   outbox.put({ index: 0, text: 'x'.repeat(2_000_000) });
   expect(outbox.isTooLarge()).toBe(false);

@@ -4,7 +4,7 @@ import type { EffectStatus } from './outcome.js';
 
 const counts = { round: 1, retryCount: 2 };
 
-it('writes how something ended, with its counts', () => {
+it('writes the outcome with its round and retry count', () => {
   const status: EffectStatus = { phase: 'Running', reason: 'Old', message: 'waits' };
   writeOutcome(status, { phase: 'Succeeded', message: 'done', ...counts });
   expect(status).toMatchObject({ phase: 'Succeeded', message: 'done', effect: 'Done', ...counts });
@@ -12,14 +12,14 @@ it('writes how something ended, with its counts', () => {
   expect(Date.parse(status.completionTime ?? '')).not.toBeNaN();
 });
 
-it('takes away a message that the outcome does not repeat', () => {
+it('clears the previous message if the outcome has none', () => {
   const status: EffectStatus = { phase: 'Running', message: 'waits' };
   writeOutcome(status, { phase: 'Succeeded', round: 0, retryCount: 0 });
   expect(status).not.toHaveProperty('message');
   expect(status).not.toHaveProperty('retryCount');
 });
 
-it('says nothing of an effect where something was skipped', () => {
+it('records no effect for a skipped item', () => {
   const status: EffectStatus = { phase: 'Running' };
   writeOutcome(status, { phase: 'Skipped', reason: 'WhenFalse', message: 'no', ...counts });
   expect(status).toMatchObject({ phase: 'Skipped', reason: 'WhenFalse' });
@@ -32,7 +32,7 @@ it.each([
   ['Done', 'None', 'Done'],
   ['Done', 'Unknown', 'Done'],
   ['None', 'Unknown', 'Unknown'],
-] as const)('after effect %s, a failure of effect %s leaves %s', (before, effect, expected) => {
+] as const)('combines an earlier effect %s and a failure with effect %s into %s', (before, effect, expected) => {
   const status: EffectStatus = { phase: 'Running', ...(before !== undefined && { effect: before }) };
   writeOutcome(status, { phase: 'Failed', reason: 'Broken', effect, ...counts });
   expect(status.effect).toBe(expected);
@@ -44,7 +44,7 @@ it('takes the strongest of several effects', () => {
   expect(strongest(['Unknown', 'Done', 'None'])).toBe('Done');
 });
 
-it('marks what never began', () => {
+it('marks an item that never started as skipped', () => {
   const status: EffectStatus = { phase: 'Pending' };
   skip(status, { reason: 'FailFast', message: 'another failed' });
   expect(status).toMatchObject({ phase: 'Skipped', reason: 'FailFast', message: 'another failed' });

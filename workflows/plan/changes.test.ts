@@ -12,7 +12,7 @@ const status = (): StageStatus => ({
   })),
 });
 
-it('sends the stage without its workflows, and of these what changed', () => {
+it('sends the stage with only the workflows and actions that changed', () => {
   const stage = status();
   const changes = followChanges(4, stage);
   changes.mark(1, 2);
@@ -30,7 +30,7 @@ it('sends the stage without its workflows, and of these what changed', () => {
   ]);
 });
 
-it('sends the state that a change has come to, not the one that it was marked in', () => {
+it('sends the latest state, not the state at the time of marking', () => {
   const stage = status();
   const changes = followChanges(0, stage);
   changes.mark(0, 1);
@@ -39,27 +39,27 @@ it('sends the state that a change has come to, not the one that it was marked in
   expect(changes.take().changes?.[0]?.actions[0]?.status.phase).toBe('Succeeded');
 });
 
-it('sends a workflow of which only its own state changed without any action', () => {
+it('sends a workflow without actions if only its own state changed', () => {
   const changes = followChanges(0, status());
   changes.mark(0);
   expect(changes.take().changes).toMatchObject([{ index: 0, actions: [] }]);
 });
 
-it('forgets what it has given', () => {
+it('clears changes once they are taken', () => {
   const changes = followChanges(0, status());
   changes.mark(0, 0);
   changes.take();
   expect(changes.take().changes).toEqual([]);
 });
 
-it('passes over what the status does not have', () => {
+it('ignores indexes that the status does not contain', () => {
   const changes = followChanges(0, status());
   changes.mark(7, 0);
   changes.mark(0, 7);
   expect(changes.take().changes).toMatchObject([{ index: 0, actions: [] }]);
 });
 
-it('leaves the status that it takes the shell of as it is', () => {
+it('copies a status without its workflows and leaves the original unchanged', () => {
   const stage = status();
   expect(shellOf(stage)).toEqual({ name: 's', phase: 'Running' });
   expect(stage.workflowExecutions).toHaveLength(2);
