@@ -21,7 +21,7 @@ const failed = (name: string): ClusterActionStatus =>
 describe('concludeClusters', () => {
   const conclude = (...clusters: ClusterActionStatus[]) => concludeClusters(clusters, 0, {});
 
-  it('succeeds with all clusters, and counts their tries together', () => {
+  it('succeeds if all clusters succeed, and sums their retries', () => {
     expect(
       conclude(cluster('a', { retryCount: 2, round: 3 }), cluster('b', { retryCount: 1 })),
     ).toMatchObject({
@@ -32,7 +32,7 @@ describe('concludeClusters', () => {
     });
   });
 
-  it('names three of the clusters that failed, and what is known of the effect of all', () => {
+  it('lists up to three failed clusters and reports the combined effect', () => {
     expect(conclude(...['a', 'b', 'c', 'd'].map(failed), cluster('e', {}))).toMatchObject({
       phase: 'Failed',
       reason: 'NotReady',
@@ -41,26 +41,26 @@ describe('concludeClusters', () => {
     });
   });
 
-  it('fails as cut off where some cluster had no turn', () => {
+  it('fails as interrupted if a cluster never started', () => {
     const cut = cluster('b', { phase: 'Skipped', reason: 'Cancelled', message: 'cancelled', effect: 'None' });
     expect(conclude(cluster('a', {}), cut)).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
   });
 
-  it('is skipped where every cluster was, whatever the reason', () => {
+  it('is skipped if every cluster was skipped, for any reason', () => {
     const skipped = cluster('a', { phase: 'Skipped', reason: 'Cancelled', message: 'm', effect: 'None' });
     expect(conclude(skipped)).toMatchObject({ phase: 'Skipped', reason: 'Cancelled', message: 'm' });
   });
 
-  it('fails where every cluster was skipped and an earlier round had an effect', () => {
+  it('fails if every cluster was skipped but an earlier round had an effect', () => {
     const skipped = cluster('a', { phase: 'Skipped', reason: 'Cancelled', message: 'm', effect: 'Done' });
     expect(conclude(skipped)).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Done' });
   });
 
-  it('succeeds although a cluster was gone before its turn', () => {
+  it('succeeds even if a cluster was removed before its turn', () => {
     const gone = cluster('b', { phase: 'Skipped', reason: 'ClusterGone', message: 'gone', effect: 'None' });
     expect(conclude(cluster('a', {}), gone)).toMatchObject({
       phase: 'Succeeded',
-      message: '1 of 2 clusters done; not in ns/b: gone',
+      message: '1 of 2 clusters done; skipped in ns/b: gone',
     });
   });
 
@@ -69,13 +69,13 @@ describe('concludeClusters', () => {
   });
 });
 
-it('cuts a message, of which there may be one for each cluster', () => {
+it('truncates the message of each cluster', () => {
   const status = cluster('a', { phase: 'Running' });
   applyInCluster(status, { phase: 'Succeeded', message: 'x'.repeat(5000), round: 0, retryCount: 0 });
   expect(status.message).toHaveLength(400);
 });
 
-it('keeps what is needed to undo the part in a cluster', () => {
+it('keeps the references needed to undo the action in a cluster', () => {
   const status = cluster('a', { phase: 'Running' });
   const priorRef = { name: 'p', key: 'k', digest: 'd' };
   const subscriptionRef = { apiVersion: 'v1', kind: 'Subscription', namespace: 'ns', name: 'sub', uid: 'u' };
@@ -88,7 +88,7 @@ it('keeps what is needed to undo the part in a cluster', () => {
   expect(status).toMatchObject({ priorRef, subscription: 'sub' });
 });
 
-it('gathers what was made in several clusters; of one object the later word counts', () => {
+it('collects the objects created in all clusters and keeps the latest entry for each', () => {
   const status = { name: 'a', phase: 'Running' } as ActionStatus;
   const made = (name: string, uid: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, uid });
   for (const created of [[made('x', '1')], [made('y', '2')], [made('x', '3')]])
@@ -101,7 +101,7 @@ it('gathers what was made in several clusters; of one object the later word coun
   expect(status.outputs?.created).toHaveLength(2);
 });
 
-it('gives a cluster its turn again unless it has succeeded or is gone', () => {
+it('reopens a cluster for a retry unless it succeeded or was removed', () => {
   const again = failed('a');
   reopenInCluster(again);
   expect(again).toMatchObject({ phase: 'Pending', effect: 'Unknown' });
@@ -113,7 +113,7 @@ it('gives a cluster its turn again unless it has succeeded or is gone', () => {
   }
 });
 
-it('looks for effects where there may be some', () => {
+it('determines whether the action may have taken effect in a cluster', () => {
   expect(mayHaveEffect(cluster('a', {}))).toBe(true);
   expect(mayHaveEffect({ cluster: 'ns/a', clusterID: 'a', phase: 'Failed' })).toBe(true);
   expect(mayHaveEffect(cluster('a', { phase: 'Failed', effect: 'None' }))).toBe(false);

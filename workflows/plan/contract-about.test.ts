@@ -12,7 +12,7 @@ const task = {
 };
 const about = { execution: 'ns/e', plan: 'p', operation: 'Execute' };
 
-it('names the run and the action of whatever an activity is given, and nothing that they hold', () => {
+it('identifies the run and the action from any activity input without exposing their contents', () => {
   const action = { ...about, action: 'call', 'action.type': 'HTTP', direction: 'forward', position: '0/1/2' };
   expect(aboutActivity(task)).toEqual(action);
   expect(aboutActivity({ task })).toEqual(action);
@@ -24,7 +24,7 @@ it('names the run and the action of whatever an activity is given, and nothing t
   });
 });
 
-it('reads what anybody may have sent', () => {
+it('tolerates arbitrary input', () => {
   for (const input of [
     undefined,
     null,
@@ -38,7 +38,7 @@ it('reads what anybody may have sent', () => {
     expect(aboutActivity(input), JSON.stringify(input)).toEqual({});
 });
 
-it('tells a failure by its reason', () => {
+it('describes a failure by its reason only', () => {
   expect(failureOf({ phase: 'Failed', reason: 'HTTPStatus', message: 'secret' })).toBe('HTTPStatus');
   expect(failureOf({ kind: 'failed' })).toBe('Failed');
   for (const result of [undefined, { phase: 'Succeeded' }, { kind: 'none' }, 'x'])

@@ -19,22 +19,22 @@ describe('closeWorkflow', () => {
     return status;
   };
 
-  it('succeeds with actions that succeeded or were meant to be skipped', () => {
+  it('succeeds if all actions succeeded or were skipped intentionally', () => {
     const status = closed({ phase: 'Succeeded' }, { phase: 'Skipped', reason: 'WhenFalse' });
     expect(status).toMatchObject({ phase: 'Succeeded', progress: '2/2 actions completed' });
     expect(status).not.toHaveProperty('currentAction');
     expect(status.duration).toBeDefined();
   });
 
-  it('names the action that failed by itself, not one that was cut short before it in the list', () => {
+  it('names the action that caused the failure, not an interrupted one earlier in the list', () => {
     const status = closed(
       { phase: 'Failed', reason: 'FailFast' },
-      { phase: 'Failed', reason: 'HTTPStatus', message: 'answered 500' },
+      { phase: 'Failed', reason: 'HTTPStatus', message: 'returned 500' },
     );
-    expect(status).toMatchObject({ reason: 'ActionFailed', message: 'action "a1" failed: answered 500' });
+    expect(status).toMatchObject({ reason: 'ActionFailed', message: 'action "a1" failed: returned 500' });
   });
 
-  it('takes over the reason of what was cut short', () => {
+  it('takes its reason from an interrupted action', () => {
     expect(closed({ phase: 'Failed', reason: 'Cancelled' })).toMatchObject({
       phase: 'Failed',
       reason: 'Cancelled',
@@ -45,7 +45,7 @@ describe('closeWorkflow', () => {
     });
   });
 
-  it('is skipped where every action was meant to be', () => {
+  it('is skipped if every action was skipped intentionally', () => {
     expect(closed({ phase: 'Skipped', reason: 'OtherMode' })).toMatchObject({
       phase: 'Skipped',
       reason: 'OtherMode',
@@ -53,14 +53,14 @@ describe('closeWorkflow', () => {
   });
 });
 
-it('skips a workflow with those of its actions that have not begun', () => {
+it('skips a workflow and its pending actions', () => {
   const status = workflow({ phase: 'Succeeded' }, { phase: 'Pending' });
   skipWorkflow(status, { reason: 'Cancelled', message: 'cancelled' });
   expect(status).toMatchObject({ phase: 'Skipped', reason: 'Cancelled' });
   expect(status.actionStatuses?.map(({ phase }) => phase)).toEqual(['Succeeded', 'Skipped']);
 });
 
-it('keeps the outputs that an action has where its outcome brings none', () => {
+it('keeps an action\'s existing outputs if the outcome has none', () => {
   const status = {
     name: 'a',
     phase: 'Running',
@@ -80,11 +80,11 @@ it('keeps the outputs that an action has where its outcome brings none', () => {
   expect(status.outputs).toEqual(outputs);
 });
 
-it.each(['Cancelled', 'FailFast', 'StageFailed'])('does not take %s for a failure of its own', (reason) => {
+it.each(['Cancelled', 'FailFast', 'StageFailed'])('does not count %s as the item\'s own failure', (reason) => {
   expect(failedItself({ phase: 'Failed', reason })).toBe(false);
 });
 
-describe('heldByNeeds', () => {
+describe('checkDependencies', () => {
   const item = (phase: string, reason?: string) => ({
     name: phase.toLowerCase(),
     phase,
@@ -93,7 +93,7 @@ describe('heldByNeeds', () => {
   const held = (graph: boolean, ...items: ReturnType<typeof item>[]) =>
     heldByNeeds([...items.keys()], items, { graph, what: 'stage' });
 
-  it('waits for what has not ended, also in list order', () => {
+  it('waits for unfinished dependencies, in a graph and in list order', () => {
     for (const graph of [true, false]) {
       expect(held(graph, item('Succeeded'), item('Running'))).toBe('wait');
       expect(held(graph, item('Succeeded'))).toBeUndefined();
@@ -101,14 +101,14 @@ describe('heldByNeeds', () => {
     expect(heldByNeeds([3], [], { graph: true, what: 'stage' })).toBe('wait');
   });
 
-  it('never begins in a graph after a failure, or a skip that was not meant', () => {
+  it('blocks an item in a graph after a failure or an unintentional skip', () => {
     const failed = { reason: 'DependencyFailed', message: 'stage "failed" did not succeed' };
     expect(held(true, item('Failed'))).toEqual(failed);
     expect(held(true, item('Skipped', 'DependencyFailed'))).toMatchObject({ reason: 'DependencyFailed' });
     expect(held(true, item('Skipped', 'WhenFalse'))).toBeUndefined();
   });
 
-  it('goes on in list order after a failure', () => {
+  it('continues after a failure in list order', () => {
     expect(held(false, item('Failed'), item('Skipped', 'FailFast'))).toBeUndefined();
   });
 });

@@ -23,7 +23,7 @@ describe('closeStage', () => {
     return status;
   };
 
-  it('names the workflow that failed by itself', () => {
+  it('names the workflow that caused the failure', () => {
     const status = closed(
       false,
       { phase: 'Failed', reason: 'StageFailed' },
@@ -32,7 +32,7 @@ describe('closeStage', () => {
     expect(status).toMatchObject({ reason: 'WorkflowFailed', message: 'workflow "w1" failed: m' });
   });
 
-  it('is cancelled where a cancel has cut a workflow short', () => {
+  it('has reason Cancelled if a cancel interrupted a workflow', () => {
     const workflow = { phase: 'Skipped', reason: 'Cancelled' };
     expect(closed(true, { phase: 'Succeeded' }, workflow)).toMatchObject({
       phase: 'Failed',
@@ -41,7 +41,7 @@ describe('closeStage', () => {
     expect(closed(true, { phase: 'Succeeded' }).phase).toBe('Succeeded');
   });
 
-  it('is skipped where every workflow was', () => {
+  it('is skipped if every workflow was skipped', () => {
     expect(closed(false, { phase: 'Skipped', reason: 'OtherMode' })).toMatchObject({
       phase: 'Skipped',
       reason: 'OtherMode',
@@ -49,14 +49,14 @@ describe('closeStage', () => {
   });
 });
 
-it('knows whether a cancel has cut anything short, down to a single action', () => {
+it('detects whether a cancel interrupted any part of a stage, even a single action', () => {
   expect(wasCut(stage({ phase: 'Succeeded', actions: ['HTTPStatus'] }))).toBe(false);
   expect(wasCut(stage({ phase: 'Failed', actions: ['Cancelled'] }))).toBe(true);
   expect(wasCut({ ...stage(), reason: 'Cancelled' })).toBe(true);
 });
 
 describe('a stage that is undone', () => {
-  it('closes workflows by what became of their steps', () => {
+  it('derives the phase of each workflow from its undo steps', () => {
     const [done, stopped, idle] =
       stage({ phase: 'Running' }, { phase: 'Running', actions: ['UndoStopped'] }, { phase: 'Pending' })
         .workflowExecutions ?? [];
@@ -73,7 +73,7 @@ describe('a stage that is undone', () => {
     [{ failed: undefined, isCut: true }, 'Failed', 'Cancelled'],
     [{ failed: { name: 'a', phase: 'Failed', reason: 'Timeout' }, isCut: false }, 'Failed', 'UndoFailed'],
     [{ failed: { name: 'a', phase: 'Failed', reason: 'Cancelled' }, isCut: true }, 'Failed', 'Cancelled'],
-  ] as const)('ends by %j', (how, phase, reason) => {
+  ] as const)('derives its phase and reason from %j', (how, phase, reason) => {
     const status = stage();
     closeUndoneStage(status, how);
     expect(status.phase).toBe(phase);

@@ -4,7 +4,7 @@ import { judge } from './verdict.js';
 
 const always = (): boolean => true;
 
-/** A stage with one workflow, whose actions end as given. */
+/** Builds a stage with one workflow whose actions have the given results. */
 function stage(
   phase: string,
   actions: { phase: string; reason?: string }[] = [{ phase: 'Succeeded' }],
@@ -19,7 +19,7 @@ function stage(
   };
 }
 
-describe('judge', () => {
+describe('concludeRun', () => {
   it('counts the stages of a run that succeeded', () => {
     expect(judge([stage('Succeeded')], false, always)).toMatchObject({
       phase: 'Succeeded',
@@ -37,7 +37,7 @@ describe('judge', () => {
     expect(judge(stages, false, () => false).message).toBe('stage "allowed" failed: m0');
   });
 
-  it('is cancelled only where the cancel has cut something short', () => {
+  it('is cancelled only if the cancel interrupted something', () => {
     expect(judge([stage('Succeeded')], true, always).phase).toBe('Succeeded');
     const cuts = [
       stage('Skipped', [], { reason: 'Cancelled' }),
@@ -48,7 +48,7 @@ describe('judge', () => {
     expect(judge([stage('Succeeded'), skipped ?? stage('Failed')], false, always).phase).toBe('Succeeded');
   });
 
-  it('fails where nothing was executed, unless that was meant', () => {
+  it('fails if nothing was executed, unless the skips were intentional', () => {
     const idle = stage('Skipped', [{ phase: 'Skipped', reason: 'DependencyFailed' }]);
     expect(judge([idle], false, always)).toMatchObject({ phase: 'Failed', reason: 'NothingExecuted' });
     expect(judge([], false, always).reason).toBe('NothingExecuted');
