@@ -144,7 +144,7 @@ describe('per-cluster actions', () => {
       { stages: stages({ name: 'one', workflows: [workflow([spread('x')])] }) },
       {
         'targets x': clusters('a', 'b'),
-        'x@ns/a': { phase: 'Failed', reason: 'ClusterGone', message: 'not there any more', effect: 'None' },
+        'x@ns/a': { phase: 'Failed', reason: 'ClusterGone', message: 'no longer exists', effect: 'None' },
       },
     );
     const { stages: ended } = await run.result();
