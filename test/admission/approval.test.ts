@@ -1,4 +1,4 @@
-/** Approvals on the real servers: who answers is what the API server says. */
+/** Approvals against the real servers. The approver's identity comes from the API server. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -29,7 +29,7 @@ const annotate = (execution: DRPlanExecution, user: string, annotations: object,
 const actionOf = ({ status }: DRPlanExecution) =>
   status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses?.[0];
 
-/** Alice executes a plan that waits for an approval. */
+/** Executes a plan as alice and waits until its approval is pending. */
 async function waiting(approval: Partial<ApprovalAction>): Promise<DRPlanExecution> {
   const name = unique('approval');
   await stack.simplePlan(name, [
@@ -50,7 +50,7 @@ async function waiting(approval: Partial<ApprovalAction>): Promise<DRPlanExecuti
   return execution;
 }
 
-it('counts verified, distinct persons other than who asked, and goes on [S3.57]', async () => {
+it('counts distinct verified approvers other than the requester, then continues [S3.57]', async () => {
   const execution = await waiting({ quorum: 2, approvers: { users: ['alice', 'bob'], groups: ['ops'] } });
   expect(actionOf(await stack.get(execution))?.message).toBe(
     `waiting for approval (0/2): run ${execution.metadata.name}?`,
@@ -96,7 +96,7 @@ it('counts verified, distinct persons other than who asked, and goes on [S3.57]'
   expect(revert.status).toMatchObject({ phase: 'Succeeded' });
 });
 
-it('ends Failed, Rejected, with what was said [S3.57]', async () => {
+it('fails with reason Rejected and the approver\'s comment [S3.57]', async () => {
   const execution = await waiting({});
   await annotate(execution, 'bob', { [reject]: 'not before noon' });
   const ended = await stack.ended(execution);
@@ -108,7 +108,7 @@ it('ends Failed, Rejected, with what was said [S3.57]', async () => {
   });
 });
 
-it('is answered from the command line as the user of the kubeconfig', async () => {
+it('accepts an approval from the CLI as the kubeconfig\'s user', async () => {
   const execution = await waiting({ approvers: { users: ['drover:admin'] } });
   const run = (...args: string[]) =>
     promisify(execFile)(
@@ -123,14 +123,14 @@ it('is answered from the command line as the user of the kubeconfig', async () =
   });
   const { stderr } = await run('approve', name, '--action', 'ok', '--comment', 'by hand', '--yes');
   expect(stderr).toContain('sent approve for ok');
-  expect(stderr).not.toContain('nothing verifies');
+  expect(stderr).not.toContain('no admission webhook');
   expect(actionOf(await stack.ended(execution))).toMatchObject({
     message: 'approved by drover:admin',
     outputs: { approval: { answers: [{ comment: 'by hand' }] } },
   });
 });
 
-it('expires, and can be cancelled while it waits [S3.57]', async () => {
+it('lets a pending approval expire or be cancelled [S3.57]', async () => {
   const expiring = await waiting({ timeout: '2s' });
   expect(actionOf(await stack.ended(expiring))).toMatchObject({ phase: 'Failed', reason: 'ApprovalExpired' });
   const cancelled = await waiting({});

@@ -1,4 +1,4 @@
-/** Requests to the API server whose warnings matter. */
+/** Sends requests to the API server and exposes the warnings in its responses. */
 import { request } from 'undici';
 import { GROUP, VERSION } from '../../api/core/group.js';
 import { drKind } from '../../api/plan/kinds.js';
@@ -14,7 +14,7 @@ export interface Asked {
   causes: { field?: string; reason?: string }[];
 }
 
-/** Creates an object, or updates it when it has a resourceVersion; gives the API server's answer. */
+/** Creates an object, or updates it if it has a resourceVersion, and returns the API server's response. */
 export async function ask(
   namespace: string,
   kind: DrKind,

@@ -1,4 +1,6 @@
-/** With the bridge killed nothing unchecked comes in, and nobody is kept from deleting, cancelling or writing status. */
+/**
+ * While the bridge is down, nothing is admitted unvalidated, but deletes, cancellations and status writes still work.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
@@ -32,14 +34,14 @@ const key = (kind: Kind, name: string) => ({
   name,
 });
 
-it('creates are refused, all else passes, and up heals [S5.56]', async () => {
+it('rejects creates but allows everything else while the bridge is down, and recovers after up [S5.56]', async () => {
   const [name, spare] = [unique('away'), unique('spare')];
   await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?delay=4000`)]);
   await stack.simplePlan(spare, [http('a', `${recorder.url}/${spare}`)]);
   const execution = await stack.execute(name);
   await stack.until(execution, (now) => now.status?.phase === 'Running');
 
-  // What an uninstall goes by: its claim to the cluster id is left out of account.
+  // The check that uninstall uses, ignoring the bridge's claim on the cluster ID.
   const serving = (): Promise<string | undefined> => findServingBridge(stack.kube, { claimLivesMs: 0 });
   expect(await serving()).toBe("a bridge is serving the admission webhooks");
   await kill('bridge');
@@ -47,7 +49,7 @@ it('creates are refused, all else passes, and up heals [S5.56]', async () => {
   expect(await drover('doctor', '--kubeconfig', servers.kubeconfig)).toMatchObject({
     code: 3,
     out: expect.stringMatching(
-      / webhooks +the API server cannot call them, so nothing of Drover's kinds can be created or changed: .*\n +see that a bridge is ready/,
+      / webhooks +the API server cannot call them, so Drover objects cannot be created or updated: .*\n +check that a bridge is ready/,
     ) as string,
   });
   const unavailable = /failed calling webhook/;
@@ -57,7 +59,7 @@ it('creates are refused, all else passes, and up heals [S5.56]', async () => {
   await expect(stack.execute(spare)).rejects.toThrow(unavailable);
   const changed = stack.kube.patch(key('DRPlan', spare), { spec: { description: 'x' } }, { kind: 'merge' });
   await expect(changed).rejects.toThrow(unavailable);
-  // Nobody forges a stamp in the meantime.
+  // A stamp cannot be forged while the webhook is unavailable.
   const forged = { metadata: { annotations: { [ANNOTATIONS.requestedBy]: 'root' } } };
   const executionKey = key('DRPlanExecution', execution.metadata.name);
   await expect(stack.kube.patch(executionKey, forged, { kind: 'merge' })).rejects.toThrow(unavailable);
@@ -82,7 +84,7 @@ it('creates are refused, all else passes, and up heals [S5.56]', async () => {
   await stack.simplePlan(unique('back'), [http('a', 'http://x/')]);
 });
 
-it('a namespace goes even then [S5.56]', { tags: ['nightly'] }, async () => {
+it('deletes a namespace while the bridge is down [S5.56]', { tags: ['nightly'] }, async () => {
   const going = await openStack('away-going');
   await going.simplePlan('p', [http('a', 'http://x/')]);
   await kill('bridge');
@@ -95,7 +97,7 @@ it('a namespace goes even then [S5.56]', { tags: ['nightly'] }, async () => {
   await heal();
 });
 
-it('kubectl shows the message of a refusal as it is', async () => {
+it('shows a rejection message unchanged in kubectl', async () => {
   const { found } = await lookup(['kubectl'], process.env);
   const manifest = JSON.stringify({
     apiVersion: API_VERSION,
@@ -113,6 +115,6 @@ it('kubectl shows the message of a refusal as it is', async () => {
   kubectl.child.stdin?.end(manifest);
   const { stderr } = (await kubectl.catch((error: unknown) => error)) as { stderr: string };
   expect(stderr).toContain(
-    'The DRWorkflow "x" is invalid: spec.actions[0].hookType: is "Magic"; allowed are pre-install, ',
+    'The DRWorkflow "x" is invalid: spec.actions[0].hookType: is "Magic"; must be one of pre-install, ',
   );
 });

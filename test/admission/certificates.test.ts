@@ -1,4 +1,4 @@
-/** Certificates change under load and nobody notices. */
+/** Webhook certificates rotate under load without failing any request. */
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** A bridge that makes its certificates anew. */
+/** Restarts the bridge without its TLS Secret, so that it issues new certificates. */
 async function restart(environment: Record<string, string> = {}): Promise<void> {
   const { pids } = JSON.parse(await readFile(join(servers.dataDir, 'endpoints.json'), 'utf8')) as Endpoints;
   if (pids.bridge !== null) process.kill(pids.bridge, 'SIGKILL');
@@ -38,18 +38,18 @@ interface Secret {
 }
 async function secret(): Promise<Secret> {
   const found = await stack.kube.get<Secret>(secretKey);
-  if (found === undefined) throw new Error('there is no Secret');
+  if (found === undefined) throw new Error('the TLS Secret does not exist');
   return found;
 }
 
-it('are shared by replicas that start at once', async () => {
+it('shares one certificate among replicas that start at the same time', async () => {
   const lifetimes = { servingMs: 3_600_000, authorityMs: 36_000_000 };
   const sources = Array.from({ length: 5 }, () =>
     ownCertificates({ kube: stack.kube, namespace: stack.namespace, hosts: ['127.0.0.1'], lifetimes }),
   );
   const served = await Promise.all(sources.map((source) => source.read()));
   expect(new Set(served.map(({ cert }) => cert)).size).toBe(1);
-  // One of them finds the life over; the others take what it has made.
+  // One replica finds the certificate due for renewal, and the others pick up the renewed one.
   const late = ownCertificates({
     kube: stack.kube,
     namespace: stack.namespace,
@@ -63,8 +63,9 @@ it('are shared by replicas that start at once', async () => {
   expect((await sources[0]?.read())?.cert).toBe(renewed.cert);
 });
 
-it('are renewed, replaced and made again without one create that fails', { tags: ['nightly'] }, async () => {
-  // Long enough for a busy machine, short enough to see several: each is renewed after two thirds of it.
+it('renews, replaces and recreates certificates without failing a create', { tags: ['nightly'] }, async () => {
+  // Long enough for a busy machine, but short enough to see several renewals. Each happens at two thirds of the
+  // lifetime.
   await restart({ DROVER_WEBHOOK_CERTIFICATE_LIFE: '9s' });
   const failures: string[] = [];
   const stop = new AbortController();
@@ -90,7 +91,7 @@ it('are renewed, replaced and made again without one create that fails', { tags:
       .toString()
       .split('BEGIN').length - 1;
   expect(await authorities()).toBe(1);
-  // An authority whose key is lost is followed by another.
+  // A CA whose key is lost is replaced with a new one.
   await stack.kube.patch(secretKey, { data: { 'ca.key': '' } }, { kind: 'merge' });
   await poll(authorities, (count) => count === 2);
   await seen(4);
@@ -106,7 +107,7 @@ it('are renewed, replaced and made again without one create that fails', { tags:
   expect(created).toBeGreaterThan(50);
 });
 
-it('and configurations that somebody takes away come back', async () => {
+it('recreates a deleted webhook configuration', async () => {
   const key = {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
@@ -121,7 +122,7 @@ it('and configurations that somebody takes away come back', async () => {
 });
 
 it(
-  'from files that expire make the bridge say so, and a new one mends it without a restart',
+  'reports an expired certificate file, and recovers without a restart when it is replaced',
   { tags: ['nightly'] },
   async () => {
     const folder = await mkdtemp(join(tmpdir(), 'drover-webhook-'));
@@ -151,7 +152,7 @@ it(
     const port = (await readState(dataPaths(servers.dataDir).state))?.ports.bridgeHealth;
     const readiness = () => fetch(`http://127.0.0.1:${port}/readyz`);
     const unready = await poll(readiness, ({ ok }) => !ok);
-    expect(await unready.text()).toMatch(/tls\.crt.* has expired on .*: put a new one there/);
+    expect(await unready.text()).toMatch(/tls\.crt.* expired on .*: renew it/);
     await provide(3_000_000);
     await poll(readiness, ({ ok }) => ok);
     await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] });

@@ -1,4 +1,4 @@
-/** What the definitions let in, refuse and show, and when a workflow itself is Invalid. */
+/** What the CRD schemas accept, reject and default, and when a DRWorkflow is Invalid. */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -31,19 +31,19 @@ const write = (operation: string): Action => ({
   rollback: { type: 'Wait', wait: { duration: '1s' } },
 });
 
-describe('the definition of a workflow', () => {
+describe('the DRWorkflow CRD', () => {
   it.each<[string, object]>([
-    ['no timeout, and many retries', { actions: [http({ timeout: '0s', retryPolicy: { limit: 1000 } })] }],
+    ['a zero timeout and many retries', { actions: [http({ timeout: '0s', retryPolicy: { limit: 1000 } })] }],
     [
       'any success codes',
       { actions: [http({}, { successCodes: Array.from({ length: 300 }, (_, i) => i + 400) })] },
     ],
-    ['a method in any case, or of a parameter', { actions: [http({}, { method: 'get' })] }],
+    ['a lowercase method', { actions: [http({}, { method: 'get' })] }],
     [
-      'an operation of a parameter',
+      'an operation that comes from a parameter',
       { parameters: [{ name: 'op', default: 'Apply' }], actions: [write('{{ .params.op }}')] },
     ],
-  ])('[F26] lets in %s [S1.8]', async (_, spec) => {
+  ])('accepts %s [S1.8]', async (_, spec) => {
     expect(await ask(stack.namespace, 'DRWorkflow', unique('wide'), spec)).toMatchObject({ status: 201 });
   });
 
@@ -69,7 +69,7 @@ describe('the definition of a workflow', () => {
       /executor\.type: Unsupported value: "Tekton"/,
     ],
   ])(
-    '[F26] refuses unknown %s where no webhook looks, and names the known ones',
+    'rejects unknown %s without the webhook, and lists the supported values',
     async (_, spec, message) => {
       const asked = await ask(unreviewed.namespace, 'DRWorkflow', unique('narrow'), spec);
       expect(asked.status).toBe(422);
@@ -77,13 +77,13 @@ describe('the definition of a workflow', () => {
     },
   );
 
-  it('[F26] shows defaults, but none inside lists, which tools would take for changes [S1.8]', async () => {
+  it('applies defaults except inside lists, where tools would report them as drift [S1.8]', async () => {
     const { spec } = await unreviewed.workflow(unique('plain'), { actions: [http()], executor: {} });
     expect(spec).toEqual({ actions: [http()], executor: { type: 'Native' }, failurePolicy: 'FailFast' });
   });
 
-  it('[F26] leaves alone what earlier releases have stored [S1.8]', async () => {
-    // The definition of an earlier release, as a kind of its own.
+  it('keeps accepting objects stored by earlier releases [S1.8]', async () => {
+    // Install an earlier release's CRD under a separate API group.
     const group = `${unique('g')}.example.com`;
     const now = parse(readFileSync('deploy/crds/dr.bkbcs.tencent.com_drworkflows.yaml', 'utf8')) as {
       metadata: { name: string };
@@ -123,7 +123,7 @@ describe('the definition of a workflow', () => {
       name: now.metadata.name,
     };
     await unreviewed.kube.patch(definition, { spec: now.spec }, { kind: 'merge' });
-    // As soon as a new object of that kind is refused, the new definition counts.
+    // The new CRD is in effect once a new object of that kind is rejected.
     await poll(
       () =>
         unreviewed.kube
@@ -155,7 +155,7 @@ describe('the definition of a workflow', () => {
   });
 });
 
-describe('a workflow that uses a parameter which it does not declare', () => {
+describe('a workflow that uses an undeclared parameter', () => {
   const phaseOf = (name: string, phase: string): Promise<DRWorkflow | undefined> =>
     poll(
       () =>
@@ -168,7 +168,7 @@ describe('a workflow that uses a parameter which it does not declare', () => {
       (workflow) => workflow?.status?.phase === phase,
     );
 
-  it('[F26] is Invalid until a plan supplies it, and again when none does [S2.4]', async () => {
+  it('is Invalid unless a plan supplies the parameter [S2.4]', async () => {
     const name = unique('open');
     const action = http({}, { url: 'https://gslb.example/{{ .params.site }}' });
     await stack.workflow(name, { actions: [action] });

@@ -1,4 +1,4 @@
-/** What somebody still needs cannot be deleted by mistake, and a namespace can always go. */
+/** Objects that are in use cannot be deleted by mistake, but a namespace can always be deleted. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
@@ -21,7 +21,7 @@ afterAll(async () => {
 const remove = (from: Stack, kind: Kind, name: string): Promise<boolean> =>
   from.kube.delete({ apiVersion: API_VERSION, kind, namespace: from.namespace, name });
 
-it('a workflow stays while a plan uses it, from another namespace too [S5.37]', async () => {
+it('rejects deleting a workflow that a plan uses, even from another namespace [S5.37]', async () => {
   const name = unique('used');
   await stack.workflow(name, { actions: [http('a', `${recorder.url}/${name}`)] });
   const workflows = [{ workflowRef: { name, namespace: stack.namespace } }];
@@ -30,11 +30,11 @@ it('a workflow stays while a plan uses it, from another namespace too [S5.37]', 
     `DRWorkflow "${stack.namespace}/${name}" is used by DRPlan "${other.namespace}/${name}"`,
   );
   await remove(other, 'DRPlan', name);
-  // At once: what the bridge has not heard yet is looked up.
+  // No wait is needed, because the bridge checks the API server in case its cache is stale.
   expect(await remove(stack, 'DRWorkflow', name)).toBe(true);
 });
 
-it('a plan stays while somebody runs on it [S5.37]', async () => {
+it('rejects deleting a plan that has a running execution [S5.37]', async () => {
   const name = unique('runs');
   await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
   const execution = await stack.execute(name);
@@ -47,7 +47,7 @@ it('a plan stays while somebody runs on it [S5.37]', async () => {
   expect(await remove(stack, 'DRPlan', name)).toBe(true);
 });
 
-it('a namespace goes with everything that is in use in it, and with its running executions [S5.38]', async () => {
+it('deletes a namespace that has objects in use and running executions [S5.38]', async () => {
   const going = await openStack('going');
   const name = unique('gone');
   await going.simplePlan(name, [http('a', `${recorder.url}/${name}?delay=30000`)]);

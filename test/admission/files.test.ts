@@ -1,4 +1,4 @@
-/** What the command line says about files is what admission says about the same objects. */
+/** The CLI validates files the same way that admission validates the same objects. */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import type { Stack } from '../support/stack.js';
 import { ask } from './asking.js';
 
 let stack: Stack;
-/** Without webhooks, for objects as the original left them. */
+/** A namespace without admission, for objects as bcs-drplan-controller left them. */
 let legacy: Stack;
 let folder: string;
 beforeAll(async () => {
@@ -64,28 +64,28 @@ const run = (planRef: string, more: object = {}): object => ({ planRef, operatio
 
 describe('validate', () => {
   it.each<['DRWorkflow' | 'DRPlan' | 'DRPlanExecution', string, object]>([
-    ['DRWorkflow', 'that is in order', { actions: [http('a', 'http://x/')] }],
+    ['DRWorkflow', 'that is valid', { actions: [http('a', 'http://x/')] }],
     ['DRWorkflow', 'of an unknown type', { actions: [{ name: 'a', type: 'Magic' }] }],
     [
       'DRWorkflow',
-      'with a parameter that nobody uses',
+      'with an unused parameter',
       { parameters: [{ name: 'x' }], actions: [http('a', 'http://x/')] },
     ],
     [
       'DRWorkflow',
-      'that reads what an HTTP action never has',
+      'that reads an output that HTTP actions do not have',
       { actions: [http('a', 'http://x/'), http('b', 'http://x/{{ .outputs.a.jobRef.name }}')] },
     ],
-    ['DRPlan', 'that is in order', use('ok')],
-    ['DRPlan', 'without a workflow', use('nowhere')],
-    ['DRPlan', 'with a value of another type', use('typed', { params: [{ name: 'count', value: 'many' }] })],
+    ['DRPlan', 'that is valid', use('ok')],
+    ['DRPlan', 'with a missing workflow', use('nowhere')],
+    ['DRPlan', 'with a value of the wrong type', use('typed', { params: [{ name: 'count', value: 'many' }] })],
     ['DRPlan', 'with a policy that does not exist', { ...use('ok'), failurePolicy: 'Maybe' }],
-    ['DRPlanExecution', 'that is in order', run('ready')],
-    ['DRPlanExecution', 'without a plan', run('nowhere')],
-    ['DRPlanExecution', 'without a value that is needed', run('asks')],
-    ['DRPlanExecution', 'that gives the value', run('asks', { params: [{ name: 'count', value: '3' }] })],
-    ['DRPlanExecution', 'that reverts nothing', { planRef: 'ready', operationType: 'Revert' }],
-  ])('%s %s: the answer is that of admission', async (kind, _, spec) => {
+    ['DRPlanExecution', 'that is valid', run('ready')],
+    ['DRPlanExecution', 'with a missing plan', run('nowhere')],
+    ['DRPlanExecution', 'without a required parameter', run('asks')],
+    ['DRPlanExecution', 'with the required parameter', run('asks', { params: [{ name: 'count', value: '3' }] })],
+    ['DRPlanExecution', 'that is a revert without a target', { planRef: 'ready', operationType: 'Revert' }],
+  ])('agrees with admission on a %s %s', async (kind, _, spec) => {
     const name = 'asked-for';
     const asked = await ask(stack.namespace, kind, name, spec, { dryRun: true });
     const file = join(folder, 'object.json');
@@ -97,7 +97,7 @@ describe('validate', () => {
 });
 
 describe('import', () => {
-  it('reads a cluster, changes nothing there, and writes what can be applied', async () => {
+  it('reads a cluster without changing it and writes manifests that can be applied', async () => {
     await legacy.workflow('copy', {
       actions: [
         {

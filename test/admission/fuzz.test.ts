@@ -1,7 +1,7 @@
 /**
- * Objects put together at random from good and bad parts: none brings admission down, and none that is let in turns out
- * to be Invalid; and what the data model allows is let in by the definitions too. A sample: test/fuzz looks at thousands,
- * without servers. More cases with DROVER_FUZZ_CASES, another beginning with DROVER_FUZZ_SEED.
+ * Builds random objects from valid and invalid parts. None may crash admission, none that is admitted may become
+ * Invalid, and the CRDs must accept everything that the data model allows. This is a sample; test/fuzz checks thousands
+ * of cases without servers. Set DROVER_FUZZ_CASES for more cases and DROVER_FUZZ_SEED for another seed.
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -32,10 +32,10 @@ beforeAll(async () => {
 });
 afterAll(() => stack.close());
 
-/** Any JSON now and then. */
+/** Occasionally generates arbitrary JSON instead of the usual value. */
 const rarely = <T>(usual: fc.Arbitrary<T>): fc.Arbitrary<unknown> =>
   fc.oneof({ weight: 40, arbitrary: usual }, { weight: 1, arbitrary: fc.jsonValue({ maxDepth: 2 }) });
-/** A good value, and a bad one now and then: an object of many fields has to have a chance. */
+/** Generates an invalid value only occasionally, so that an object with many fields can still be valid. */
 const mostly = (good: readonly unknown[], bad: readonly unknown[]): fc.Arbitrary<unknown> =>
   fc.oneof(
     { weight: 25, arbitrary: fc.constantFrom(...good) },
@@ -153,7 +153,10 @@ const planSpec = fc.record({
   failurePolicy: optional(mostly(['Stop', 'Continue'], ['Never'])),
 });
 
-/** Lets nothing in that the bridge then calls Invalid, but for what may still come. */
+/**
+ * Checks that an admitted object does not become Invalid, except for the `excused` reasons, which a later object can
+ * resolve.
+ */
 async function holds(kind: Kind, spec: unknown, excused: readonly string[]): Promise<'in' | 'out'> {
   const id = unique('f');
   const asked = await ask(stack.namespace, kind, id, spec);
@@ -173,7 +176,7 @@ async function holds(kind: Kind, spec: unknown, excused: readonly string[]): Pro
   return 'in';
 }
 
-it(`${numRuns} objects`, { tags: ['nightly'], timeout: 120_000 + numRuns * 200 }, async () => {
+it(`never crashes or admits an invalid object among ${numRuns} random ones`, { tags: ['nightly'], timeout: 120_000 + numRuns * 200 }, async () => {
   const count = { in: 0, out: 0 };
   await fc.assert(
     fc.asyncProperty(
@@ -187,19 +190,19 @@ it(`${numRuns} objects`, { tags: ['nightly'], timeout: 120_000 + numRuns * 200 }
     ),
     { numRuns, seed },
   );
-  // Both happen often enough for this to say something.
+  // Both outcomes must be frequent enough for the test to be meaningful.
   expect(count.in).toBeGreaterThan(numRuns / 20);
   expect(count.out).toBeGreaterThan(numRuns / 20);
 });
 
 it(
-  'stories that the data model allows are let in whole [S6.17]',
+  'admits every object of a scenario that the data model allows [S6.17]',
   { tags: ['nightly'], timeout: 300_000 },
   async () => {
     await fc.assert(
       fc.asyncProperty(fc.gen(), async (g) => {
         const story = legalStory(diceOf(g));
-        // Each in names of its own: the plans of one are not to meet the workflows of another.
+        // Give each scenario unique names, so that its plans do not resolve another scenario's workflows.
         const suffix = unique('s');
         const text = JSON.stringify(story)
           .replaceAll(/"name":"(w\d|outer)"/g, `"name":"$1-${suffix}"`)
@@ -221,7 +224,7 @@ it(
           });
         }
         const run = { ...(acts[0]?.spec as object), planRef: `p-${suffix}` };
-        // A dry run: what these plans do is not meant to be done.
+        // Use a dry run, because these plans must not execute.
         const asked = await ask(stack.namespace, 'DRPlanExecution', `e-${suffix}`, run, { dryRun: true });
         expect(asked).toMatchObject({ message: '', status: 201 });
       }),

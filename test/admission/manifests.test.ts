@@ -1,4 +1,4 @@
-/** What is applied by hand in a cluster: the rights suffice, and the configurations are accepted. */
+/** The manifests that users apply manually: the RBAC is sufficient, and the webhook configurations are accepted. */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -30,7 +30,7 @@ const keyOf = ({ apiVersion = '', kind = '', metadata: { name, namespace } }: Ku
 const apply = (object: KubeObject, dryRun: boolean) =>
   stack.kube.patch(keyOf(object), object, { kind: 'apply', force: true, fieldManager: 'test', dryRun });
 
-it('the account of the bridge may do what admission needs, and not more with Secrets', async () => {
+it('grants the bridge the permissions that admission needs, and no further access to Secrets', async () => {
   for (const path of ['deploy/rbac/bridge.yaml', 'deploy/webhook/rbac.yaml', 'deploy/webhook/service.yaml']) {
     for (const object of await read(path)) await apply(object, false);
   }
@@ -63,7 +63,7 @@ it('the account of the bridge may do what admission needs, and not more with Sec
     expect(await may('patch', `${kind}.admissionregistration.k8s.io`, { name: 'other' })).toBe(false);
   }
   for (const verb of ['get', 'list', 'watch']) expect(await may(verb, 'namespaces'), verb).toBe(true);
-  // Whether the previous controller runs.
+  // Needed to detect whether the previous controller is running.
   expect(await may('list', 'deployments.apps')).toBe(true);
   expect(await may('list', 'leases.coordination.k8s.io')).toBe(true);
   expect(await may('create', 'subjectaccessreviews.authorization.k8s.io')).toBe(true);
@@ -77,19 +77,19 @@ it('the account of the bridge may do what admission needs, and not more with Sec
   expect(review.status.userInfo.username).toBe(account);
 });
 
-it('the generated configurations are accepted', async () => {
+it('generates webhook configurations that the API server accepts', async () => {
   const objects = await read('deploy/webhook/configurations.yaml');
   expect(objects.map(({ kind }) => kind)).toEqual([
     'ValidatingWebhookConfiguration',
     'MutatingWebhookConfiguration',
   ]);
-  // Under another name, as the bridge of these tests keeps its own.
+  // Use another name, because the test stack's bridge manages its own configurations.
   for (const object of objects) {
     await apply({ ...object, metadata: { ...object.metadata, name: 'probe' } }, true);
   }
 });
 
-it('authorities are filled into configurations that somebody else keeps, and nothing else is changed', async () => {
+it('injects the CA bundle into externally managed configurations and changes nothing else', async () => {
   const key = {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
@@ -97,7 +97,7 @@ it('authorities are filled into configurations that somebody else keeps, and not
   };
   const before = await stack.kube.get<WebhookConfiguration>(key);
   const bundle = Buffer.from(before?.webhooks[0]?.clientConfig.caBundle ?? '', 'base64').toString();
-  // What is trusted now stays trusted: the bridge that serves all tests goes on.
+  // Keep the current CAs trusted, so that the bridge that all tests share keeps working.
   const { material } = await renew(undefined, {
     hosts: ['x'],
     now: new Date(),

@@ -1,4 +1,4 @@
-/** What admission and preflight say of objects before anything is done with them. */
+/** The checks that admission and preflight run on manifests before anything is written. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { preflight } from '../../activities/plan/preflight/preflight.js';
@@ -72,7 +72,7 @@ const definitionOf = (group: string) => ({
 describe('admission', () => {
   const send = (...actions: Action[]) => ask(stack.namespace, 'DRWorkflow', unique('checked'), { actions });
 
-  it('[F7] refuses fields that a kind does not have, names them and the nearest, where it knows the kind [S3.50]', async () => {
+  it('rejects unknown fields of known kinds and suggests the closest name [S3.50]', async () => {
     const asked = await send(
       act('create', 'Create', configMap('a', { dta: {} })),
       act('patch', 'Patch', configMap('a', { datas: {} })),
@@ -88,26 +88,26 @@ describe('admission', () => {
     ]);
     for (const text of [
       "dta is not a field of ConfigMap (v1); did you mean data?",
-      'datas is no field',
+      'datas is not a field',
       "spec.replica is not a field of Deployment (apps/v1); did you mean replicas?",
-      'spec.template.spec.containers[0].imag is no field',
+      'spec.template.spec.containers[0].imag is not a field',
     ]) {
       expect(asked.message).toContain(text);
     }
   });
 
-  it('[F7] warns of them where the action lets them be dropped, and refuses what is no text', async () => {
+  it('only warns about unknown fields with fieldValidation Warn, but still rejects a non-string annotation', async () => {
     const lenient = { fieldValidation: 'Warn' as const };
     const asked = await send(act('create', 'Create', configMap('a', { dta: {} }), lenient));
     expect(asked.status).toBe(201);
-    expect(asked.warnings).toEqual([expect.stringContaining('dta is no field of ConfigMap')]);
+    expect(asked.warnings).toEqual([expect.stringContaining('dta is not a field of ConfigMap')]);
     const norway = { ...configMap('a'), metadata: { name: 'a', annotations: { enabled: true } } };
     const refused = await send(act('create', 'Create', norway, lenient));
     expect(refused.status).toBe(422);
-    expect(refused.message).toMatch(/metadata\.annotations\.enabled is true; must be text.*yes, no, on, off/);
+    expect(refused.message).toMatch(/metadata\.annotations\.enabled is true; must be a string.*yes, no, on, off/);
   });
 
-  it('[F7] does not judge anew what is stored, when something else of it changes', async () => {
+  it('does not revalidate a stored spec when only the metadata changes', async () => {
     const name = unique('stored');
     const kube = stack.kube;
     const typo = { actions: [act('create', 'Create', configMap('a', { dta: {} }))] };
@@ -125,7 +125,7 @@ describe('admission', () => {
     );
     await kube.patch(key, { metadata: { labels: { team: 'dba' } } }, { kind: 'merge' });
     await expect(kube.patch(key, { spec: { failurePolicy: 'Continue' } }, { kind: 'merge' })).rejects.toThrow(
-      /dta is no field of ConfigMap/,
+      /dta is not a field of ConfigMap/,
     );
     await kube.patch(
       { apiVersion: 'v1', kind: 'Namespace', name: unreviewed.namespace },
@@ -134,10 +134,10 @@ describe('admission', () => {
     );
   });
 
-  it('[F16] warns of values that hold a placeholder, of workflows, plans and executions [S2.6]', async () => {
+  it('warns about values that contain a placeholder in workflows, plans and executions [S2.6]', async () => {
     const name = unique('literal');
     const value = 'of {{ .params.other }}';
-    const warning = expect.stringContaining('holds {{ .params.other }}, which stays this text') as string;
+    const warning = expect.stringContaining('contains {{ .params.other }}, which stays literal') as string;
     const manifest = configMap(name, { data: { a: '{{ .params.site }}' } });
     const actions = [act('a', 'Apply', manifest)];
     const parameters = [{ name: 'site', default: value }];
@@ -152,7 +152,7 @@ describe('admission', () => {
     expect(asked).toMatchObject(asked.map(() => ({ status: 201, warnings: [warning] })));
   });
 
-  it('[F8] warns of a merge patch that replaces a list of named items [S3.51]', async () => {
+  it('warns about a merge patch that replaces a list of named items [S3.51]', async () => {
     const patch = deployment('d', withContainers({ name: 'web', image: 'web:2' }));
     const asked = await send(act('patch', 'Patch', patch));
     expect(asked.status).toBe(201);
@@ -162,7 +162,7 @@ describe('admission', () => {
     expect((await send(act('patch', 'Patch', patch, { patchType: 'strategic' }))).warnings).toEqual([]);
   });
 
-  it('[F7] finds nothing wrong with what the server itself holds', async () => {
+  it('finds no errors in the objects that the API server stores', async () => {
     const kube = connect(servers.kubeconfig);
     const openApi = createOpenApi(kube, shapesIn);
     const kinds: [string, string[]][] = [
@@ -214,7 +214,7 @@ describe('preflight', () => {
       namespace: unreviewed.namespace,
       kube,
       identity: 'the test',
-      // Definitions are an escalation, which is not what is asked here.
+      // Creating CRDs counts as a privilege escalation, which this test is not about.
       policy: policyFor(unreviewed.namespace, [{ allow: ['APIExtensions'] }]),
       egress: createEgressPolicy({ allowLoopback: true }),
       signal: new AbortController().signal,
@@ -242,7 +242,7 @@ describe('preflight', () => {
       ...fields,
     });
 
-  it('[F5] says what an Apply takes away of what it had set, as the run then does [S3.47]', async () => {
+  it('reports the fields that an Apply would remove, as the run then does [S3.47]', async () => {
     const name = unique('site');
     await make(name, 'Deployment', {
       spec: {
@@ -261,9 +261,9 @@ describe('preflight', () => {
       ...deployment(name, {}),
       metadata: { name, labels: { role: 'standby' } },
     });
-    const message = 'what this action had set before and no longer names: spec.replicas (now 1)';
+    const message = 'fields that this action set earlier and no longer specifies: spec.replicas (now 1)';
     expect((await tried(plan, [marked])).stop).toEqual([
-      `warning TakesAway: Deployment ${unreviewed.namespace}/${name} would be changed, which takes away ${message}`,
+      `warning TakesAway: Deployment ${unreviewed.namespace}/${name} would be changed, which removes ${message}`,
     ]);
     const { workflowRef } = plan.spec.stages[0]?.workflows[0] ?? { workflowRef: { name: '' } };
     const key = {
@@ -274,7 +274,7 @@ describe('preflight', () => {
     };
     await unreviewed.kube.patch(key, { spec: { actions: [marked] } }, { kind: 'merge' });
     const ended = await unreviewed.ended(await unreviewed.execute(plan.metadata.name, { rerun: 'Allowed' }));
-    expect(actionAt(ended, 0, 0, 0)?.message).toContain(`took away ${message}`);
+    expect(actionAt(ended, 0, 0, 0)?.message).toContain(`removed ${message}`);
     const revert = await unreviewed.ended(await unreviewed.revert(ended));
     expect(revert.status?.phase).toBe('Succeeded');
     const now = await unreviewed.kube.get<{ spec: { replicas: number } }>({
@@ -286,7 +286,7 @@ describe('preflight', () => {
     expect(now?.spec.replicas).toBe(0);
   });
 
-  it('[F5] finds what two actions of one plan set to different values', async () => {
+  it('finds fields that two actions of a plan set to different values', async () => {
     const name = unique('rivals');
     await make(name, 'ConfigMap', { data: { a: 'x' } });
     const one = act('one', 'Apply', configMap(name, { data: { a: '1', b: '1' } }));
@@ -295,10 +295,10 @@ describe('preflight', () => {
     expect(found.two).toContain(
       `problem Conflict: ConfigMap ${unreviewed.namespace}/${name} would not be applied: action "one" sets data.a earlier, and force is false`,
     );
-    expect(found.three?.join()).toContain('what action "two" before it sets is taken over: data.a');
+    expect(found.three?.join()).toContain('takes ownership of fields that action "two" sets earlier: data.a');
   });
 
-  it('[F7] [F8] refuses unknown fields, says what lists lose, and keeps them with a strategic patch', async () => {
+  it('rejects unknown fields and reports lost list items, which a strategic patch keeps', async () => {
     const name = unique('listed');
     const web = { name: 'web', image: 'web:1', env: [{ name: 'A', value: '1' }] };
     await make(name, 'Deployment', {
@@ -324,7 +324,7 @@ describe('preflight', () => {
       apply: [expect.stringMatching(/^problem Invalid: .*\.spec\.replica: field not declared/)],
       merge: [
         expect.stringMatching(
-          /^warning ReplacesList: .*spec\.template\.spec\.containers: item "sidecar"; of "web": env; patchType: strategic/,
+          /^warning ReplacesList: .*spec\.template\.spec\.containers: item "sidecar"; fields of "web": env; to keep omitted items, use patchType: strategic/,
         ),
       ],
       strategic: [expect.stringMatching(/^ok Accepted: /)],
@@ -332,7 +332,7 @@ describe('preflight', () => {
     });
   });
 
-  it('[F16] warns of an action that uses a value with a placeholder [S2.6]', async () => {
+  it('warns about an action that uses a value containing a placeholder [S2.6]', async () => {
     const plan = planOf('literal');
     plan.spec.globalParams = [{ name: 'site', value: '$(params.other)' }];
     const manifest = (data: object) => configMap('literal', { data });
@@ -340,11 +340,11 @@ describe('preflight', () => {
       act('uses', 'Create', manifest({ a: '{{ .params.site }}' })),
       act('not', 'Create', manifest({ a: '1' })),
     ]);
-    expect(found.uses?.[0]).toMatch(/^warning LiteralPlaceholder: .*"site" holds \$\(params\.other\)/);
+    expect(found.uses?.[0]).toMatch(/^warning LiteralPlaceholder: .*"site" contains \$\(params\.other\)/);
     expect(found.not).toEqual([expect.stringMatching(/^ok /)]);
   });
 
-  it('[F8] counts on definitions and namespaces that earlier actions, or the same one, make', async () => {
+  it('accounts for CRDs and namespaces that the same or an earlier action creates', async () => {
     const [group, other] = [`${unique('g')}.example.com`, `${unique('g')}.example.com`];
     const widget = (name: string) => ({ apiVersion: `${name}/v1`, kind: 'Widget', metadata: { name: 'w' } });
     const found = await tried(planOf('defined'), [
@@ -363,7 +363,7 @@ describe('preflight', () => {
     expect(found.missing).toEqual([expect.stringMatching(/^problem KindNotFound: /)]);
   });
 
-  it('[F8] says that the state before an action is too large to be kept, where the run would', async () => {
+  it('reports a prior state that is too large to store, as the run would', async () => {
     const names = [unique('large'), unique('large')];
     const { randomBytes } = await import('node:crypto');
     for (const name of names) {
@@ -374,7 +374,7 @@ describe('preflight', () => {
     expect(found.delete?.at(-1)).toMatch(/^problem PriorStateTooLarge: .*split the manifest/);
   });
 
-  it('[F7] says once that an older API server does not check fields [S3.50]', async () => {
+  it('warns once that an older API server does not validate fields [S3.50]', async () => {
     const older: KubeClient = {
       ...unreviewed.kube,
       raw: <T>(request: Parameters<KubeClient['raw']>[0]) =>
@@ -384,7 +384,7 @@ describe('preflight', () => {
     };
     const actions = [act('a', 'Create', configMap('one')), act('b', 'Create', configMap('two'))];
     const found = await tried(planOf('older'), actions, older);
-    expect(found.a?.[1]).toMatch(/^warning NotChecked: .*v1\.24\.17, which does not check fields/);
+    expect(found.a?.[1]).toMatch(/^warning NotChecked: .*v1\.24\.17, which does not validate fields/);
     expect(found.b).toHaveLength(1);
   });
 });

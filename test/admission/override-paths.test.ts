@@ -1,4 +1,4 @@
-/** Warnings about JSON patches whose path does not exist, as the API server tells them. */
+/** Admission warnings about JSON patches whose path does not exist. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Kind } from '../../api/core/group.js';
 import type { Action } from '../../api/plan/types.js';
@@ -45,12 +45,12 @@ async function workflow(actions: Action[], more: object = {}): Promise<string> {
   await stack.workflow(name, { actions, ...more });
   return name;
 }
-/** On a busy machine a read may take longer than admission waits for it, and then nothing is told. */
+/** Retries, because on a busy machine a read can outlast admission's timeout, and then there is no warning. */
 const told = (look: () => Promise<Asked>, warning: RegExp): Promise<Asked> =>
   poll(look, ({ warnings }) => warnings.some((one) => warning.test(one)));
 
 describe('a plan with a patch whose path does not exist', () => {
-  it('is let in, with the path, the value and what is there [S3.35]', async () => {
+  it('is admitted with a warning that shows the path, the value and the existing keys [S3.35]', async () => {
     const name = await workflow([localize(PATCH)]);
     const asked = await told(() => send('DRPlan', plan(name)), /\/spec\/replicas/);
     expect(asked.status).toBe(201);
@@ -61,20 +61,20 @@ describe('a plan with a patch whose path does not exist', () => {
     );
   });
 
-  it('is not warned of where the path is there, or a patch before it makes it', async () => {
+  it('gets no warning if the path exists or an earlier patch creates it', async () => {
     const make = '- {op: add, path: /spec, value: {}}\n- {op: add, path: /spec/replicas, value: 1}\n';
     const name = await workflow([
       localize('- {op: replace, path: /data/mode, value: active}'),
       { ...localize(make, { name: 'earlier', priority: 400 }), name: 'earlier' },
       { ...localize(PATCH, { name: 'later', priority: 600 }), name: 'later' },
-      // Judged last: once it is told, the others have been judged too.
+      // This one is evaluated last, so its warning shows that the others have been evaluated too.
       { ...localize('- {op: remove, path: /data/nothing}', { name: 'last', priority: 700 }), name: 'last' },
     ]);
     const asked = await told(() => send('DRPlan', plan(name)), /\/data\/nothing/);
     expect(asked.warnings.filter((one) => one.includes('overrides[0]'))).toHaveLength(1);
   });
 
-  it('is warned of when an execution gives the path [S3.35]', async () => {
+  it('gets a warning when an execution\'s parameter supplies the path [S3.35]', async () => {
     const name = await workflow([localize('- {op: remove, path: "/data/{{ .params.key }}"}')], {
       parameters: [{ name: 'key', default: 'mode' }],
     });
@@ -86,7 +86,7 @@ describe('a plan with a patch whose path does not exist', () => {
     expect((await execute('mode')).warnings.join()).not.toContain('/data/');
   });
 
-  it('is judged as the account that acts: nothing is told that it may not see', async () => {
+  it('is checked as the plan\'s service account, and reveals nothing that the account cannot read', async () => {
     const [blind, seeing] = [unique('blind'), unique('seeing')];
     const reads = ['manifests', 'localizations', 'globalizations'];
     const rules = [{ apiGroups: ['apps.clusternet.io'], resources: reads, verbs: ['list'] }];
@@ -115,7 +115,7 @@ describe('a plan with a patch whose path does not exist', () => {
     await stack.kube.delete({ apiVersion: `${rbac}/v1`, kind: 'ClusterRoleBinding', name: seeing });
   });
 
-  it('says nothing of a feed that is not there yet, which the plan may bring', async () => {
+  it('gets no warning for a missing feed, which the plan may create', async () => {
     const name = await workflow([localize(PATCH, { feed: sites.feed('later') })]);
     const asked = await send('DRPlan', plan(name));
     expect(asked.status).toBe(201);

@@ -1,4 +1,7 @@
-/** What a revert restores from belongs to its target: that stays until the revert has ended, with admission and without. */
+/**
+ * The target of a revert owns the data that the revert restores, so it is kept until the revert ends, with or without
+ * admission.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -38,7 +41,10 @@ const configMap = (stack: Stack, name: string) => ({
 const readData = async (stack: Stack, name: string) =>
   (await stack.kube.get<KubeObject & { data?: Record<string, string> }>(configMap(stack, name)))?.data;
 
-/** An execution that has changed a ConfigMap, and a revert of it that first calls for so long as `delay` says. */
+/**
+ * Runs an execution that changes a ConfigMap, then starts a revert whose first step is an HTTP call that takes `delay`
+ * ms.
+ */
 async function revertOf(stack: Stack, delay: number) {
   const name = unique('target');
   await stack.create({
@@ -60,7 +66,7 @@ async function revertOf(stack: Stack, delay: number) {
   return { name, target, revert };
 }
 
-it('admission refuses to delete what is being reverted [S5.18]', async () => {
+it('rejects deleting an execution that is being reverted [S5.18]', async () => {
   const { target, revert, name } = await revertOf(admitted, 2000);
   await expect(admitted.kube.delete(keyOf(target))).rejects.toThrow(
     `DRPlanExecution "${admitted.namespace}/${target.metadata.name}" is being reverted by execution "${revert.metadata.name}"`,
@@ -70,7 +76,7 @@ it('admission refuses to delete what is being reverted [S5.18]', async () => {
   expect(await admitted.kube.delete(keyOf(target))).toBe(true);
 });
 
-it('without admission the finalizer holds it until the revert has restored [S5.18]', async () => {
+it('holds the execution with a finalizer until the revert finishes if admission is disabled [S5.18]', async () => {
   const { target, revert, name } = await revertOf(unadmitted, 2000);
   await unadmitted.kube.delete(keyOf(target));
   const ended = await unadmitted.ended(revert);
@@ -82,7 +88,7 @@ it('without admission the finalizer holds it until the revert has restored [S5.1
   );
 });
 
-it('a person may let it go all the same, and hears how', async () => {
+it('lets a user force the deletion, and explains how in an Event', async () => {
   const { target, revert } = await revertOf(unadmitted, 30_000);
   await unadmitted.kube.delete(keyOf(target));
   const events = await poll(
@@ -111,7 +117,7 @@ it('a person may let it go all the same, and hears how', async () => {
   await unadmitted.kube.delete(keyOf(revert));
 });
 
-it('a namespace goes with a revert that runs and its target', { tags: ['nightly'] }, async () => {
+it('deletes a namespace that has a running revert and its target', { tags: ['nightly'] }, async () => {
   const going = await openStack('held-going');
   await revertOf(going, 30_000);
   await going.close();
