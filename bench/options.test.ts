@@ -10,7 +10,7 @@ const run = (...argv: string[]) => {
 };
 
 describe('the command line', () => {
-  it('teaches when nothing is asked for', () => {
+  it('shows help without arguments or with --help', () => {
     expect(parse()).toMatchObject({ kind: 'help', text: expect.stringContaining('--compare FILE') });
     expect(parse('latency', '--help').kind).toBe('help');
   });
@@ -19,7 +19,7 @@ describe('the command line', () => {
     for (const { name } of SCENARIOS) expect(listed).toMatchObject({ text: expect.stringContaining(name) });
     expect(listed).toMatchObject({ text: expect.stringContaining('executions=5000') });
   });
-  it('reads a fleet for the model', () => {
+  it('parses the fleet options of the model command', () => {
     expect(parse('model', '--from', 'a.json', '--clusters', '7', '--temporal-cores', '16')).toEqual({
       kind: 'model',
       from: 'a.json',
@@ -31,17 +31,17 @@ describe('the command line', () => {
       message: expect.stringContaining('--from FILE'),
     });
   });
-  it('names the scenario that was probably meant', () => {
+  it('suggests the closest scenario for a typo', () => {
     expect(parse('latncy')).toMatchObject({
       kind: 'invalid',
       message: expect.stringContaining('did you mean "latency"?'),
     });
   });
-  it('runs scenarios in their own order, each once', () => {
+  it('runs each scenario once, in definition order', () => {
     const { scenarios } = run('burst', 'latency', 'burst');
     expect(scenarios.map(({ name }) => name)).toEqual(['latency', 'burst']);
   });
-  it('takes sizes, environment and processes as pairs', () => {
+  it('parses sizes, environment variables and PIDs as NAME=VALUE pairs', () => {
     const options = run(
       'burst',
       'latency',
@@ -62,23 +62,23 @@ describe('the command line', () => {
     });
     expect(options.repeat).toBeUndefined();
   });
-  it('keeps what is told of another controller', () => {
+  it('records the name and version of a peer controller', () => {
     const options = run('latency', '--peer', 'kubevela', '--peer-version', 'v0.7.2, no webhooks');
     expect(options).toMatchObject({ peer: 'kubevela', peerVersion: 'v0.7.2, no webhooks' });
     expect(run('latency')).not.toHaveProperty('peerVersion');
   });
   it.each([
-    [['latency', '--set', 'executions=5'], /no chosen scenario has a size "executions"; they have: runs/],
-    [['latency', '--runs', 'many'], /--runs many: give a whole number/],
-    [['latency', '--set', 'runs'], /--set runs: give NAME=VALUE/],
-    [['latency', '--peer', 'argo'], /--peer argo: give one of drover, bcs, kubevela/],
-    [['burst', '--peer', 'bcs'], /"burst" measures what only Drover has/],
-    [['latency', '--kubeconfig', 'a', '--data-dir', 'b'], /give one of them/],
+    [['latency', '--set', 'executions=5'], /no selected scenario has a size "executions"; available sizes: runs/],
+    [['latency', '--runs', 'many'], /--runs many: must be a positive integer/],
+    [['latency', '--set', 'runs'], /--set runs: expected NAME=VALUE/],
+    [['latency', '--peer', 'argo'], /--peer argo: must be one of drover, bcs, kubevela/],
+    [['burst', '--peer', 'bcs'], /"burst" supports only Drover/],
+    [['latency', '--kubeconfig', 'a', '--data-dir', 'b'], /are mutually exclusive/],
     [['latency', '--wrong'], /--wrong/],
-  ])('refuses %j', (argv, message) => {
+  ])('rejects %j', (argv, message) => {
     expect(parse(...argv)).toMatchObject({ kind: 'invalid', message: expect.stringMatching(message) });
   });
-  it('leaves out what another controller does not have', () => {
+  it('skips scenarios that a peer controller does not support', () => {
     expect(run('all', '--peer', 'kubevela').scenarios.map(({ name }) => name)).toEqual([
       'latency',
       'throughput',

@@ -12,8 +12,8 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-describe('a measurement that cannot begin', () => {
-  it('says why, and leaves nothing that keeps the command from ending', async () => {
+describe('a benchmark that cannot start', () => {
+  it('reports the cause and leaves no timer that keeps the process alive', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     const parsed = parseOptions(
       ['latency', '--peer', 'bcs', '--kubeconfig', join(tmpdir(), 'no-such-kubeconfig')],

@@ -13,7 +13,7 @@ beforeEach(async () => {
 afterEach(() => rm(dir, { recursive: true, force: true }));
 
 describe('drover demo', () => {
-  it('refuses the data directory of "drover up"', async () => {
+  it('rejects a data directory created by "drover up"', async () => {
     const paths = dataPaths(dir);
     await writeFile(paths.state, '{}');
     await expect(refuseForeignData(paths)).rejects.toThrow('holds data that no demo created');
@@ -28,9 +28,9 @@ describe('drover demo', () => {
     expect(await readdir(paths.root)).toEqual(['created-by-demo']);
   });
 
-  it('refuses an unknown system, and a cluster', async () => {
+  it('rejects an unknown system and the --context flag', async () => {
     const run = (...args: string[]) => commandLine().program.parseAsync(['demo', ...args], { from: 'user' });
     await expect(run('teraform')).rejects.toThrow('plans, terraform, placement, migration, oceanbase');
-    await expect(run('--context', 'prod')).rejects.toThrow('does not take --context');
+    await expect(run('--context', 'prod')).rejects.toThrow('--context is not supported');
   });
 });

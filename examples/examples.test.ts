@@ -40,7 +40,7 @@ const executions = all<DRPlanExecution>('DRPlanExecution');
 const lookup = (namespace: string, name: string): DRWorkflow | undefined =>
   workflows.find(({ metadata }) => metadata.name === name && (metadata.namespace ?? 'default') === namespace);
 
-/** Strict, so that a misspelt field of an example is found. */
+/** The schemas are strict, so that a misspelled field in an example fails the test. */
 const SCHEMAS: Record<string, z.ZodObject> = {
   DRWorkflow: workflowSpecSchema.strict(),
   DRPlan: planSpecSchema.strict(),
@@ -53,7 +53,7 @@ const SCHEMAS: Record<string, z.ZodObject> = {
 };
 
 test.each(objects.filter(({ kind }) => kind in SCHEMAS))(
-  '$kind $metadata.name has the fields of its kind',
+  '$kind $metadata.name matches its schema',
   (object) => {
     expect(SCHEMAS[object.kind]?.safeParse(object.spec).error).toBeUndefined();
   },
@@ -83,7 +83,7 @@ test.each(plans)('plan $metadata.name can be executed', (plan) => {
   expect(compiled).toMatchObject({ ok: true, warnings: [] });
 });
 
-test('every execution and revert of an example names what is there', () => {
+test('every example execution and revert refers to existing objects', () => {
   for (const { metadata, spec } of executions) {
     const plan = plans.find(({ metadata: { name } }) => name === spec.planRef);
     expect(plan?.metadata.namespace).toBe(metadata.namespace);
@@ -92,14 +92,14 @@ test('every execution and revert of an example names what is there', () => {
   }
 });
 
-test('the README shows the minimal plan as it is', async () => {
+test('the README includes the minimal plan verbatim', async () => {
   const readme = await readFile(`${folder}../README.md`, 'utf8');
   const plan = await readFile(`${folder}minimal/plan.yaml`, 'utf8');
   expect(readme).toContain(plan);
   expect(plan.trim().split('\n')).toHaveLength(15);
 });
 
-test('what workspaces, runs and triggers of an example name is there', () => {
+test('every example workspace, run and trigger refers to existing objects', () => {
   const named = (kind: string): Set<string> =>
     new Set(all<Loaded>(kind).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
   const is = (kind: string, namespace: string | undefined, name: string): void => {

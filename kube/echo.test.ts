@@ -4,7 +4,7 @@ import { withoutEcho } from './echo.js';
 
 const SECRET = 'c2VjcmV0'.repeat(200_000);
 
-it('[F1] names the size of what an API server repeats, and keeps what it says about it', () => {
+it('replaces a large value echoed by the API server with its size, and keeps the rest of the message', () => {
   const raw = [...Buffer.from(SECRET.slice(0, 100_000))].map((byte) => `0x${byte.toString(16)}`).join(', ');
   const message = withoutEcho(
     `ControllerRevision.apps "large-1" is invalid: data: Invalid value: runtime.RawExtension{Raw:[]uint8{${raw}}, Object:runtime.Object(nil)}: field is immutable`,
@@ -21,14 +21,14 @@ it('[F1] names the size of what an API server repeats, and keeps what it says ab
   expect(withoutEcho(`cannot read: {"data": {"k": "${SECRET}`)).toMatch(/^cannot read: \(\d+ characters\)$/);
 });
 
-it('[F1] leaves what is short, and what several errors say, as it is', () => {
+it('leaves short messages and lists of errors unchanged', () => {
   const list = Array.from({ length: 10 }, (_, index) => `spec.items[${index}].name: Required value: name it`);
   for (const text of ['not found', `X "y" is invalid: [${list.join(', ')}]`]) {
     expect(withoutEcho(text)).toBe(text);
   }
 });
 
-it('[F1] is short for whatever a server says', () => {
+it('bounds the length of any message', () => {
   fc.assert(
     fc.property(
       fc.array(fc.oneof(fc.constantFrom('{', '}', '"', '\\', ': ', 'x'.repeat(3000)), fc.string()), {
@@ -44,12 +44,12 @@ it('[F1] is short for whatever a server says', () => {
 
 it.each([
   [
-    'what a merge patch would make of a Secret',
+    'the result of a merge patch on a Secret',
     ' "" is invalid: patch: Invalid value: "{\\"data\\":{\\"a\\":\\"c2VjcmV0\\"},\\"x\\":\\"\\\\\\"q\\"}": strict decoding error: unknown field "dta"',
     "the patch does not match the schema: strict decoding error: unknown field \"dta\"",
   ],
   [
-    'the cause of that',
+    'the patch result in an error cause',
     'Invalid value: "{\\"data\\":{\\"a\\":\\"c2VjcmV0\\"}}": json: cannot unmarshal bool into Go struct field ObjectMeta.metadata.annotations of type string',
     'json: cannot unmarshal bool into Go struct field ObjectMeta.metadata.annotations of type string',
   ],
@@ -59,20 +59,20 @@ it.each([
     "the patch does not match the schema: cannot convert int64 to string",
   ],
   [
-    'a value of an apply',
+    'a value in a server-side apply error',
     'failed to create typed patch object (ns/s; /v1, Kind=Secret): .stringData.pin: expected string, got &value.valueUnstructured{Value:1234}',
-    'failed to create typed patch object (ns/s; /v1, Kind=Secret): .stringData.pin: expected string, got something else',
+    'failed to create typed patch object (ns/s; /v1, Kind=Secret): .stringData.pin: expected string, got a value of another type',
   ],
   [
-    'an item without its key',
+    'a list item without its merge key',
     'map: map[value:hunter2] does not contain declared merge key: name',
     "a list item has no name",
   ],
-])('[F7] takes out %s', (_what, message, clean) => {
+])('removes %s', (_what, message, clean) => {
   expect(withoutEcho(message)).toBe(clean);
 });
 
-it('[F7] leaves other messages as they are', () => {
+it('leaves other messages unchanged', () => {
   const message =
     'Service "s" is invalid: spec.ports[0].port: Invalid value: -1: must be between 1 and 65535';
   expect(withoutEcho(message)).toBe(message);

@@ -20,7 +20,7 @@ it.each([
     'delete',
     'clusterroles.rbac.authorization.k8s.io',
   ],
-  // What lies behind another server's path is counted as that path, whatever it leads to.
+  // A proxied request counts as the proxy subresource, regardless of its target.
   [
     'GET',
     '/apis/proxies.example/v1/sockets/child/proxy/socket/api/v1/secrets',
@@ -30,11 +30,11 @@ it.each([
   ['GET', '/apis', 'get', 'none'],
   ['GET', '/apis/batch/v1', 'get', 'none'],
   ['GET', '/readyz', 'get', 'none'],
-] as const)('%s %s is to %s %s', (method, path, verb, resource) => {
+] as const)('maps %s %s to %s %s', (method, path, verb, resource) => {
   expect(subjectOf({ method, path })).toEqual({ verb, resource });
 });
 
-it('tells a watch from a list', () => {
+it('distinguishes a watch from a list', () => {
   expect(subjectOf({ method: 'GET', path: '/api/v1/pods', query: { watch: true } }).verb).toBe('watch');
   expect(subjectOf({ method: 'GET', path: '/api/v1/pods', query: { limit: 5 } }).verb).toBe('list');
 });
@@ -55,7 +55,7 @@ afterAll(() => {
   server.closeAllConnections();
 });
 
-it('reports every exchange: answers, refusals, and what got none', async () => {
+it('reports successful, rejected, unreachable and aborted requests', async () => {
   const seen: Exchange[] = [];
   const transportTo = (address: string) =>
     createTransport(

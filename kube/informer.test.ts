@@ -7,8 +7,8 @@ const configMap = (name: string, resourceVersion: string): Cacheable => ({
   metadata: { namespace: 'shop', name, uid: `uid-${name}`, resourceVersion },
 });
 
-it('[F25] a check finds that the server was set back, though it has gone past the version of before [S6.19]', async () => {
-  // The watch was opened again when the restored server had counted on: it tells nothing of what was undone.
+it('a consistency check detects an etcd restore even after the resourceVersion has passed its old value [S6.19]', async () => {
+  // The watch reconnected after the restored server had passed the old resourceVersion, so it misses the rollback.
   const server = { version: '120', items: [configMap('undone', '110'), configMap('same', '50')] };
   const kube = {
     list: (_type: unknown, _options: ListOptions): Promise<KubeList<Cacheable>> =>
@@ -32,7 +32,7 @@ it('[F25] a check finds that the server was set back, though it has gone past th
   Object.assign(server, { version: '130', items: [configMap('undone', '90'), configMap('same', '50')] });
   await expect.poll(() => informer.get('shop', 'undone')?.metadata.resourceVersion).toBe('90');
   expect(repaired).toEqual(['shop/undone']);
-  // Versions count again.
+  // Older resource versions are ignored again.
   informer.learn(configMap('undone', '80'));
   expect(informer.get('shop', 'undone')?.metadata.resourceVersion).toBe('90');
   ending.abort();

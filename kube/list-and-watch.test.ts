@@ -15,11 +15,11 @@ const event = (version: string): WatchEvent<Item> => ({
   type: 'MODIFIED',
   object: { metadata: { name: 'one', resourceVersion: version } },
 });
-const broken = new KubeError('broke off', { code: 0, reason: 'Unreachable' });
+const broken = new KubeError('disconnected', { code: 0, reason: 'Unreachable' });
 const expired = new KubeError('too old', { code: 410, reason: 'Expired' });
 const forbidden = new KubeError('forbidden', { code: 403, reason: 'Forbidden' });
 
-/** A server that answers as told, and what it was asked; it ends the wait when nothing is left to say. */
+/** Scripts a server's responses and records its requests. Aborts the loop when the script runs out. */
 function script(
   reads: (string | KubeError)[],
   watches: (WatchEvent<Item> | KubeError)[][],
@@ -71,13 +71,13 @@ function describeStep(step: ListOrEvent<Item, State>): string {
 }
 
 describe('listAndWatch', () => {
-  it('tells a state, then its changes, and reads anew after each watch', async () => {
+  it('yields the state, then its changes, and reads again after each watch', async () => {
     const { asked, options } = script(['1', '5'], [[event('2'), event('3')]]);
     expect(await all(options)).toEqual(['read 1', 'event 2', 'event 3', 'read 5']);
     expect(asked).toEqual(['read', '1', 'read', '5']);
   });
 
-  it('goes on where the last watch ended, where it can make sure that it may', async () => {
+  it('resumes from the last version if the resume check passes', async () => {
     const resumed: string[] = [];
     const { asked, options } = script(['1'], [[event('2')], [event('3'), broken]], {
       resume: (version) => {
@@ -85,12 +85,12 @@ describe('listAndWatch', () => {
         return Promise.resolve();
       },
     });
-    expect(await all(options)).toEqual(['read 1', 'event 2', 'event 3', 'failed watch: broke off']);
+    expect(await all(options)).toEqual(['read 1', 'event 2', 'event 3', 'failed watch: disconnected']);
     expect(asked).toEqual(['read', '1', '2', '3']);
     expect(resumed).toEqual(['2', '3']);
   });
 
-  it('reads anew where a version is too old, or may not be gone on from', async () => {
+  it('reads again if the version has expired or the resume check fails', async () => {
     const { asked, options } = script(['1', '7', '9'], [[expired], []], {
       resume: () => Promise.reject(expired),
     });
@@ -104,28 +104,28 @@ describe('listAndWatch', () => {
     expect(asked).toEqual(['read', '1', 'read', '7', 'read', '9']);
   });
 
-  it('goes on from a version that is known, without a read', async () => {
+  it('starts from a known version without a read', async () => {
     const { asked, options } = script([], [[event('6')]], { known: '5' });
     expect(await all(options)).toEqual(['event 6']);
     expect(asked).toEqual(['5', 'read']);
   });
 
-  it('tells what failed, and goes on only after what passes', async () => {
+  it('yields transient failures and throws permanent ones', async () => {
     const { options } = script([broken, '1'], [[forbidden]]);
     const told: string[] = [];
     const seen = (async () => {
       for await (const step of listAndWatch(options)) told.push(describeStep(step));
     })();
     await expect(seen).rejects.toBe(forbidden);
-    expect(told).toEqual(['failed read: broke off', 'read 1']);
+    expect(told).toEqual(['failed read: disconnected', 'read 1']);
   });
 
-  it('goes on after whatever the caller wants it to', async () => {
+  it('continues after any error that the caller accepts', async () => {
     const { options } = script(['1'], [[forbidden]], { goesOn: () => true });
     expect(await all(options)).toEqual(['read 1', 'failed watch: forbidden']);
   });
 
-  it('closes the watch when the caller has seen enough', async () => {
+  it('closes the watch when the caller stops iterating', async () => {
     let closed = false;
     const { options } = script(['1'], [], {
       async *watch() {
@@ -142,7 +142,7 @@ describe('listAndWatch', () => {
     expect(closed).toBe(true);
   });
 
-  it('ends without an error when it is aborted in the middle of a wait', async () => {
+  it('returns without an error when aborted during a backoff', async () => {
     const ending = new AbortController();
     const { options } = script([broken], [], {
       backoff: { minMs: 60_000, maxMs: 60_000 },
@@ -153,6 +153,6 @@ describe('listAndWatch', () => {
       told.push(describeStep(step));
       setTimeout(() => ending.abort(), 5);
     }
-    expect(told).toEqual(['failed read: broke off']);
+    expect(told).toEqual(['failed read: disconnected']);
   });
 });

@@ -10,7 +10,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it('[F26] calls back after 30 days, which is more than a timer of Node takes, and once', () => {
+it('fires once after 30 days, which exceeds the limit of a Node.js timer', () => {
   const fire = vi.fn();
   startTimer(30 * DAY_MS, fire);
   vi.advanceTimersByTime(30 * DAY_MS - 1);
@@ -21,7 +21,7 @@ it('[F26] calls back after 30 days, which is more than a timer of Node takes, an
   expect(fire).toHaveBeenCalledOnce();
 });
 
-it('[F26] can be ended, in its second part too', () => {
+it('can be canceled after the first underlying timer has elapsed', () => {
   const fire = vi.fn();
   const end = startTimer(30 * DAY_MS, fire);
   vi.advanceTimersByTime(26 * DAY_MS);

@@ -17,7 +17,7 @@ function open() {
   return { store, changes, version };
 }
 
-it('keeps the newest version, whichever way it came', () => {
+it('keeps the newest version regardless of arrival order', () => {
   const { store, changes, version } = open();
   store.set(object('a', '9'));
   store.set(object('a', '10'));
@@ -26,7 +26,7 @@ it('keeps the newest version, whichever way it came', () => {
   expect(changes).toEqual(['set a 9', 'set a 10']);
 });
 
-it('does not bring back what is gone by a late answer to a write', () => {
+it('does not restore a deleted object from a late write response', () => {
   const { store, version } = open();
   store.set(object('a', '5'));
   store.remove(object('a', '7'), '7');
@@ -36,14 +36,14 @@ it('does not bring back what is gone by a late answer to a write', () => {
   expect(version('a')).toBe('8');
 });
 
-it('tells that another object has taken the name', () => {
+it('reports a deletion when an object with a new UID takes the name', () => {
   const { store, changes } = open();
   store.set(object('a', '5', 'first'));
   store.set(object('a', '6', 'second'));
   expect(changes).toEqual(['set a 5', 'gone a 5', 'set a 6']);
 });
 
-it('takes out what a complete list does not have, but not what was written after it', () => {
+it('removes objects missing from a full list, unless they were written after it', () => {
   const { store, changes, version } = open();
   for (const one of [object('a', '5'), object('b', '6'), object('c', '30')]) store.set(one);
   store.keepOnly(new Set(['uid-a']), '20');
@@ -51,7 +51,7 @@ it('takes out what a complete list does not have, but not what was written after
   expect(changes.at(-1)).toBe('gone b 6');
 });
 
-it('believes earlier versions once the storage was set back', () => {
+it('accepts older versions after an etcd restore', () => {
   const { store, version } = open();
   store.set(object('a', '50'));
   store.setBack();
@@ -62,7 +62,7 @@ it('believes earlier versions once the storage was set back', () => {
   expect(version('a')).toBe('20');
 });
 
-it('finds what a watch has missed', () => {
+it('finds changes that a watch missed', () => {
   const { store } = open();
   for (const one of [object('old', '5'), object('same', '6'), object('left', '7'), object('later', '90')])
     store.set(one);
@@ -89,6 +89,6 @@ it.each([
   ['10', '10', false],
   [undefined, '1', true],
   ['1', undefined, true],
-])('takes %s as newer than %s: %s', (candidate, known, expected) => {
+])('isNewer(%s, %s) is %s', (candidate, known, expected) => {
   expect(isNewer(candidate, known)).toBe(expected);
 });

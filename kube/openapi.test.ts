@@ -24,7 +24,7 @@ function serverOf(answers: Record<string, unknown>) {
   return { openApi, asked };
 }
 
-it('[F7] reads a document once, for all who ask at the same time and later', async () => {
+it('fetches a document once for concurrent and later callers', async () => {
   const { openApi, asked } = serverOf({
     '/openapi/v3': INDEX,
     '/openapi/v3/api/v1?hash=1': { components: { schemas: { Pod: {}, Node: {} } } },
@@ -35,7 +35,7 @@ it('[F7] reads a document once, for all who ask at the same time and later', asy
   expect(asked).toEqual(['/openapi/v3', '/openapi/v3/api/v1?hash=1']);
 });
 
-it('[F7] asks again after a failure, and knows nothing where a server tells nothing', async () => {
+it('retries after a failure, and returns undefined if the server has no OpenAPI v3', async () => {
   const refused = new KubeError('forbidden', { code: 403, reason: 'Forbidden' });
   const answers: Record<string, unknown> = {
     '/openapi/v3': INDEX,

@@ -7,7 +7,7 @@ import { listPages, nextLimit } from './pages.js';
 const MIB = 1024 * 1024;
 const TYPE = { apiVersion: 'v1', kind: 'Thing' };
 
-/** A server of objects of these sizes, and what was asked of it. */
+/** A fake server that lists objects of the given sizes and records its requests. */
 function server(sizes: readonly number[]) {
   const asked: ListOptions[] = [];
   const pages: number[] = [];
@@ -34,7 +34,7 @@ async function all(kube: KubeClient, options?: ListOptions): Promise<number[]> {
   return items;
 }
 
-it('[F4] lists all there is, no page of large objects above some MiB, and small ones in large pages [S6.16]', async () => {
+it('lists large objects in pages of at most 8 MiB and small objects in few pages [S6.16]', async () => {
   const large = server(Array.from({ length: 100 }, () => 0.8 * MIB));
   expect(await all(large.kube)).toHaveLength(100);
   expect(Math.max(...large.pages)).toBeLessThanOrEqual(8 * MIB);
@@ -44,7 +44,7 @@ it('[F4] lists all there is, no page of large objects above some MiB, and small 
   expect(small.pages.length).toBeLessThan(15);
 });
 
-it('[F4] asks again for parts of a page that turns out to be too large, and for one object whatever its size', async () => {
+it('retries an oversized page with a lower limit, and accepts a single object of any size', async () => {
   const mixed = server(Array.from({ length: 1000 }, (_, index) => (index % 200 < 150 ? 2000 : MIB)));
   expect(await all(mixed.kube)).toHaveLength(1000);
   expect(Math.max(...mixed.pages)).toBeLessThanOrEqual(8 * MIB);
@@ -52,7 +52,7 @@ it('[F4] asks again for parts of a page that turns out to be too large, and for 
   expect(await all(huge.kube)).toEqual([1000, 20 * MIB, 30 * MIB, 1000]);
 });
 
-it('[F4] lists everything once and in order, whatever the sizes', async () => {
+it('lists every object once and in order, for any sizes', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.oneof(fc.integer({ min: 1, max: 5000 }), fc.integer({ min: 1, max: 20 * MIB })), {
@@ -68,7 +68,7 @@ it('[F4] lists everything once and in order, whatever the sizes', async () => {
   );
 });
 
-it('gives the version only to the first page, and the selection to all', async () => {
+it('sends the resourceVersion only with the first page, and the selector with every page', async () => {
   const { kube, asked } = server(Array.from({ length: 40 }, () => 100));
   await all(kube, { labelSelector: 'a=b', resourceVersion: '5', resourceVersionMatch: 'NotOlderThan' });
   expect(asked[0]).toMatchObject({ resourceVersion: '5', labelSelector: 'a=b' });
@@ -83,6 +83,6 @@ it.each([
   [400, { count: 400, bytes: 400 }, 500],
   [16, { count: 0, bytes: 80 }, 16],
   [16, { count: 16 }, 16],
-])('after %i asked and %o got it asks for %i', (limit, page, next) => {
+])('after limit %i returns %o, the next limit is %i', (limit, page, next) => {
   expect(nextLimit(limit, page)).toBe(next);
 });

@@ -6,7 +6,8 @@ const NOW = Date.parse('2026-03-01T02:00:00Z');
 const ago = (seconds: number): string => new Date(NOW - seconds * 1000).toISOString();
 
 /**
- * Whether a Lease counts as held: its holder renewed it this long ago by its own clock, and by that of the API server.
+ * Returns whether a Lease counts as held. `renewed` is the age of the last renewal in seconds by the holder's clock,
+ * and `written` is its age by the API server's clock.
  */
 async function isHeld(lease: { renewed?: number; written?: number; holder?: string }): Promise<boolean> {
   const { renewed, written, holder = 'controller' } = lease;
@@ -30,16 +31,16 @@ async function isHeld(lease: { renewed?: number; written?: number; holder?: stri
   return (await findPreviousController(kube, { names: [] })).length === 1;
 }
 
-describe("the Lease of the previous controller's leader", () => {
+describe('the previous controller\'s leader Lease', () => {
   it.each([
-    ['renewed now', { renewed: 2, written: 2 }, true],
-    ['renewed now by a holder whose clock is five minutes behind', { renewed: 302, written: 2 }, true],
-    ['renewed now by a holder whose clock is ahead', { renewed: -298, written: 2 }, true],
-    ['renewed within twice its time', { renewed: 29, written: 29 }, true],
-    ['not renewed for longer', { renewed: 31, written: 31 }, false],
-    ['renewed, by an API server that does not say when it was written', { renewed: 2 }, true],
-    ['given up', { renewed: 2, written: 2, holder: '' }, false],
-    ['held, and never renewed', {}, false],
+    ['is held if just renewed', { renewed: 2, written: 2 }, true],
+    ['is held if just renewed by a holder whose clock is five minutes behind', { renewed: 302, written: 2 }, true],
+    ['is held if just renewed by a holder whose clock is ahead', { renewed: -298, written: 2 }, true],
+    ['is held if renewed within twice the lease duration', { renewed: 29, written: 29 }, true],
+    ['is not held if renewed longer ago', { renewed: 31, written: 31 }, false],
+    ['is held if renewed and the API server reports no write time', { renewed: 2 }, true],
+    ['is not held if released', { renewed: 2, written: 2, holder: '' }, false],
+    ['is not held if never renewed', {}, false],
   ])('%s', async (_, lease, held) => {
     expect(await isHeld(lease)).toBe(held);
   });

@@ -4,11 +4,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createEndpointClient } from './client.js';
 import { createServerClock } from './server-clock.js';
 
-/** A clock of a server, on a machine whose own time must not be read. */
+/** Creates a server clock with a fixed local time, so that any use of the local time is detected. */
 function setup() {
   const steady = { now: 0 };
   const clock = createServerClock({ own: () => 7, steady: () => steady.now });
-  /** An answer that reports its time, received this long after it was sent. */
+  /** Simulates a response with `at` in its Date header, received `delayMs` after it was sent. */
   const hear = (at: number, delayMs = 0): void => {
     steady.now = at - 1_000_000 + delayMs;
     clock.learn(new Date(at).toUTCString());
@@ -16,15 +16,15 @@ function setup() {
   return { clock, steady, hear };
 }
 
-describe('the clock of a server', () => {
-  it('is that of the machine until an answer has said a time', () => {
+describe('the server clock', () => {
+  it('uses the local time until a response has a valid Date header', () => {
     const { clock } = setup();
     expect(clock.now()).toBe(7);
     for (const date of [undefined, '', 'soon', ['a', 'b']]) clock.learn(date);
     expect(clock.now()).toBe(7);
   });
 
-  it('goes on between answers, and comes nearer with each: they say whole seconds, and take their time', () => {
+  it('advances between responses and converges despite whole-second dates and latency', () => {
     const { clock, steady, hear } = setup();
     hear(2_000_900, 200);
     expect(clock.now()).toBe(2_000_000);
@@ -32,12 +32,12 @@ describe('the clock of a server', () => {
     expect(clock.now()).toBe(2_000_500);
     hear(2_003_000);
     expect(clock.now()).toBe(2_003_000);
-    // Reports a time that is nearly a second past: the known one is better.
+    // This header is truncated by almost a second, so the existing estimate is more accurate.
     hear(2_004_999);
     expect(clock.now()).toBe(2_004_999);
   });
 
-  it('follows one that is set, forward and back', () => {
+  it('follows a server clock that is set forward or back', () => {
     const { clock, hear, steady } = setup();
     hear(2_000_000);
     clock.learn(new Date(2_300_000).toUTCString());
@@ -54,7 +54,7 @@ describe('a client', () => {
     for (const close of closing.splice(0)) close();
   });
 
-  it('tells the time of its API server, and of one that is served below it', async () => {
+  it('tracks the time of its API server and of a proxied API server separately', async () => {
     const [here, there] = [-300_000, 86_400_000];
     const server = createServer(({ url = '' }, response) => {
       const ahead = url.startsWith('/proxy') ? there : here;

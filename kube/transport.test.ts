@@ -36,7 +36,7 @@ const notFound = JSON.stringify({
 });
 const get = { method: 'GET', path: '/api/v1/namespaces/n/pods/a' } as const;
 
-/** A server that answers doubtful things `times` times, and is ready from then on. */
+/** A server that returns the `startupError` response `times` times and is ready after that. */
 const starting = (times: number, doubtful: { status: number; body: string }): RequestListener => {
   let left = times;
   return ({ url }, response) => {
@@ -46,7 +46,7 @@ const starting = (times: number, doubtful: { status: number; body: string }): Re
   };
 };
 
-it('keeps its connection after a deletion with options', async () => {
+it('reuses its connection after a DELETE with a body', async () => {
   const ports = new Set<number | undefined>();
   const transport = await serve(({ socket }, response) => {
     ports.add(socket.remotePort);
@@ -54,15 +54,15 @@ it('keeps its connection after a deletion with options', async () => {
   });
   for (let count = 0; count < 10; count += 1)
     await transport.json({ ...get, method: 'DELETE', body: { propagationPolicy: 'Background' } });
-  // A connection is free again only a moment after its answer.
+  // A connection becomes free shortly after its response, so a second one may be opened.
   expect(ports.size).toBeLessThanOrEqual(2);
 });
 
 describe('an API server that has just started', () => {
   it.each([
-    ['refuses what is allowed', { status: 403, body: forbidden }],
-    ['knows no path', { status: 404, body: '404 page not found\n' }],
-  ])('that %s is tried again later, not believed', async (_, doubtful) => {
+    ['denies an authorized request', { status: 403, body: forbidden }],
+    ['does not serve the path yet', { status: 404, body: '404 page not found\n' }],
+  ])('yields a retryable error when it %s', async (_, doubtful) => {
     const transport = await serve(starting(2, doubtful));
     const error: unknown = await transport.json(get).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: 503, reason: 'ServerStarting' });
@@ -70,7 +70,7 @@ describe('an API server that has just started', () => {
     expect(isRetryable(error)).toBe(true);
   });
 
-  it('that gets ready meanwhile is asked once more', async () => {
+  it('gets the request again if it has become ready in the meantime', async () => {
     const transport = await serve(starting(1, { status: 403, body: forbidden }));
     expect(await transport.json(get)).toEqual({ kind: 'Pod' });
   });
@@ -81,7 +81,7 @@ describe('an API server that is ready', () => {
     [403, forbidden, 'Forbidden', false],
     [404, '404 page not found\n', 'UnknownPath', false],
     [404, notFound, 'NotFound', true],
-  ])('is believed: %i %s', async (status, body, reason, isMissing) => {
+  ])('has its error treated as final: %i %s', async (status, body, reason, isMissing) => {
     const transport = await serve(({ url }, response) => {
       if (url === '/readyz') response.end('ok');
       else response.writeHead(status).end(body);
@@ -92,7 +92,7 @@ describe('an API server that is ready', () => {
     expect(isNotFound(error)).toBe(isMissing);
   });
 
-  it('is believed after a minute when it does not tell whether it is ready', async () => {
+  it('has its error treated as final after a minute if /readyz is forbidden', async () => {
     vi.useFakeTimers({ toFake: ['Date'] });
     closing.push(() => vi.useRealTimers());
     const transport = await serve((_, response) => {
@@ -110,7 +110,7 @@ describe('an API server that is ready', () => {
   it.each([
     ['a broken connection', 5_000, true],
     ['a gap', 100_000, false],
-  ])('is doubted again after %s, which may have been a restart', async (_, gap, breaks) => {
+  ])('is treated as starting again after %s, which may indicate a restart', async (_, gap, breaks) => {
     vi.useFakeTimers({ toFake: ['Date'] });
     closing.push(() => vi.useRealTimers());
     let isBroken = false;

@@ -23,7 +23,7 @@ beforeEach(async () => {
   notices = [];
   await mkdir(join(folder, 'bin'));
   await mkdir(cacheDir(env), { recursive: true });
-  // Stands in for `go build`: records the package, and writes the file after `-o`.
+  // A fake `go build` that records the package and creates the `-o` file.
   await script(
     'go',
     `while [ "$1" != -o ]; do shift; done; echo "$3" >> ${folder}/built; echo '#!/bin/sh' > "$2"`,
@@ -36,7 +36,7 @@ async function script(name: string, text: string): Promise<void> {
   await chmod(join(folder, 'bin', name), 0o755);
 }
 
-/** A conda client that installs a control plane of some version. */
+/** Creates a fake conda client that installs the given control plane version. */
 const conda = (name: string, version: string) =>
   script(
     name,
@@ -61,7 +61,7 @@ const versionsOf = async (names: readonly ProgramName[], atLeast: MinimumVersion
 const built = async () => (await readFile(join(folder, 'built'), 'utf8')).trim().split('\n').sort();
 
 it.each(['micromamba', 'mamba', 'conda'])(
-  'takes Kubernetes from conda-forge with %s, and builds only etcd and kwok',
+  'installs Kubernetes from conda-forge with %s, and builds only etcd and kwok',
   async (client) => {
     await conda(client, '1.34.3');
     expect(await install([...CONTROL_PLANE, 'etcd', 'kwok'])).toEqual([
@@ -90,10 +90,10 @@ it.each([
     'echo "critical libmamba Could not resolve hostname" >&2; exit 1',
     'critical libmamba Could not resolve hostname',
   ],
-  ['crashes', 'exit 70', 'it ended with 70'],
+  ['crashes', 'exit 70', 'it exited with 70'],
   ['installs nothing', 'exit 0', 'the package kubernetes-server did not install kube-apiserver'],
 ])(
-  'reports a conda client that %s in one line, leaves nothing of it, and builds instead',
+  'reports a conda client that %s in one line, cleans up, and builds instead',
   async (_, text, cause) => {
     await script('micromamba', text);
     expect(await install(CONTROL_PLANE)).toEqual(['1.36.3', '1.36.3', '1.36.3']);
@@ -104,13 +104,13 @@ it.each([
   },
 );
 
-it('does not keep a program from conda that reports another version', async () => {
+it('discards a binary from conda that reports the wrong version', async () => {
   await conda('conda', '1.30.0');
   expect(await install(CONTROL_PLANE)).toEqual(['1.36.3', '1.36.3', '1.36.3']);
   expect(notices.join()).toContain('does not run as version 1.34.3');
 });
 
-it('keeps the packages that work when another one does not', async () => {
+it('keeps the working packages when another package fails', async () => {
   await conda('micromamba', '1.34.3');
   expect(await install([...CONTROL_PLANE, 'helm'])).toEqual(['1.34.3', '1.34.3', '1.34.3', '4.3.2']);
   expect(await built()).toEqual(['helm.sh/helm/v4/cmd/helm']);
@@ -125,7 +125,7 @@ it('names every source that failed when nothing works', async () => {
   expect(await readdir(cacheDir(env))).toEqual([]);
 });
 
-it('gives each data directory the Kubernetes that wrote it, and never an older one', async () => {
+it('selects the Kubernetes version that wrote the data directory, never an older one', async () => {
   await conda('micromamba', '1.34.3');
   await install(CONTROL_PLANE);
   const newer = { 'kube-apiserver': '1.36.3' };
@@ -138,7 +138,7 @@ it('gives each data directory the Kubernetes that wrote it, and never an older o
   ]);
 });
 
-it('passes over a program on the PATH that is older than the data, and refuses when no source is new enough', async () => {
+it('skips a binary on the PATH that is older than the data, and fails if no source is new enough', async () => {
   await script('temporal', 'echo temporal version 1.9.1');
   const messages: string[] = [];
   const progress = ({ message }: { message: string }) => void messages.push(message);
@@ -152,10 +152,10 @@ it('passes over a program on the PATH that is older than the data, and refuses w
   ]);
 });
 
-it('explains a cache that cannot be written', async () => {
+it('reports a cache that is not writable', async () => {
   await writeFile(join(folder, 'file'), '');
   const unwritable = { ...env, XDG_CACHE_HOME: join(folder, 'file') };
   await expect(findPrograms({ names: ['kwok'], env: unwritable, progress: () => undefined })).rejects.toThrow(
-    /^the program cache .* is not writable .*; set XDG_CACHE_HOME to a writable directory$/,
+    /^the binary cache .* is not writable .*; set XDG_CACHE_HOME to a writable directory$/,
   );
 });

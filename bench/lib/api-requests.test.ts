@@ -13,17 +13,17 @@ apiserver_request_body_size_bytes_sum{group="",resource="events",verb="patch"} 6
 apiserver_request_duration_seconds_sum{resource="events",verb="POST"} 99
 `;
 
-describe('counters of the API server', () => {
-  it('adds up answers of every code, by verb, resource and subresource', () => {
+describe('API server counters', () => {
+  it('sums requests over all status codes, by verb, resource and subresource', () => {
     expect([...parseApiCounters(PAGE).requests]).toEqual([
       ['PATCH drplans/status', 5],
       ['POST events', 7],
     ]);
   });
-  it('adds up the bytes of bodies by resource', () => {
+  it('sums request body bytes by resource', () => {
     expect([...parseApiCounters(PAGE).bodyBytes]).toEqual([['events', 1300]]);
   });
-  it('tells what came in between', () => {
+  it('computes the increase between two samples', () => {
     const before = new Map([
       ['a', 1],
       ['b', 2],
@@ -46,7 +46,7 @@ describe('classOf', () => {
     ['WATCH drplans', 'read'],
     ['PUT leases', 'background'],
     ['PATCH nodes/status', 'background'],
-  ])('%s is a %s', (counter, expected) => {
+  ])('classifies %s as %s', (counter, expected) => {
     expect(classOf(counter)).toBe(expected);
   });
 });

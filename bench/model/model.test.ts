@@ -6,7 +6,7 @@ import { modelLines } from './report.js';
 const costs = { temporal: 0.2, worker: 0.1, bridge: 0.04, apiserver: 0.1, etcd: 0.02 };
 const fleet = { clusters: 100, plans: 50, clusterCores: 2, workers: 1, temporalCores: 8, databaseCores: 4 };
 
-it('is bound by what all clusters share when there are many', () => {
+it('predicts that shared components are the bottleneck of a large fleet', () => {
   const { seconds, passages, runs, runsPerMinute } = predict(costs, fleet);
   expect(runs).toBe(5000);
   expect(passages[0]?.name).toBe('Temporal, 8 cores for all');
@@ -14,7 +14,7 @@ it('is bound by what all clusters share when there are many', () => {
   expect(runsPerMinute).toBeCloseTo((5000 / seconds) * 60);
 });
 
-it('knows the database where it was measured', () => {
+it('includes the database only if it was measured', () => {
   expect(predict(costs, fleet).passages.map(({ name }) => name)).not.toContain('PostgreSQL, 4 cores for all');
   const measured = { ...costs, postgres: 0.15 };
   expect(predict(measured, fleet).passages[0]).toEqual({
@@ -24,7 +24,7 @@ it('knows the database where it was measured', () => {
   expect(predictTogether(measured, { cores: 2, runs: 100 })).toBeCloseTo((100 * 0.61) / 2 / 0.85);
 });
 
-it('is bound by the cluster when it is alone, and by one thread when the cluster has cores to spare', () => {
+it('predicts that a single cluster is limited by its cores, or by one thread if it has spare cores', () => {
   const alone = { ...fleet, clusters: 1 };
   expect(predict(costs, alone).passages[0]?.name).toBe('a cluster, 2 cores');
   const large = { ...alone, clusterCores: 64, temporalCores: 64 };
@@ -34,7 +34,7 @@ it('is bound by the cluster when it is alone, and by one thread when the cluster
   );
 });
 
-it('adds everything up where it runs on one machine', () => {
+it('sums all costs when everything runs on one machine', () => {
   expect(predictTogether(costs, { cores: 2, runs: 100 })).toBeCloseTo((100 * 0.46) / 2 / 0.85);
 });
 
@@ -53,7 +53,7 @@ function results(names: Record<string, number>): Results {
   } as unknown as Results;
 }
 
-it('reads a measurement, and is held against it', () => {
+it('reads a measurement and compares the prediction with it', () => {
   const lines = modelLines(
     results({
       '3x3 throughput': 200,
@@ -68,11 +68,11 @@ it('reads a measurement, and is held against it', () => {
   expect(lines[1]).toBe(
     "measured here: 100 runs at once in 30.0 s on 2 cores; the model predicts 27.1 s (0.90x)",
   );
-  expect(lines[3]).toContain('5000 runs end within 147 s');
+  expect(lines[3]).toContain('5000 runs finish within 147 s');
 });
 
-it('says what is missing', () => {
+it('reports a missing figure', () => {
   expect(() => modelLines(results({}), { shape: '3x3', fleet })).toThrow(
-    'no figure "3x3 CPU per run, temporal" of the scenario throughput; write one with: npm run bench -- throughput --out FILE',
+    'no figure "3x3 CPU per run, temporal" in the throughput scenario; create one with: npm run bench -- throughput --out FILE',
   );
 });

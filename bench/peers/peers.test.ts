@@ -20,10 +20,10 @@ const planned = (shape: PlannedRun['shape']): PlannedRun => ({
 const specOf = (object: KubeObject | undefined): unknown => object?.['spec'];
 const withStatus = (status: unknown): KubeObject => ({ metadata: { name: 'run-7' }, status });
 
-describe('the DR kinds', () => {
+describe('Drover and bcs-drplan-controller peers', () => {
   const run = planned({ stages: 3, actions: 3, delay: 1000 });
 
-  it('are objects that the schemas accept', () => {
+  it('build objects that the schemas accept', () => {
     const peer = drover({ serviceAccount: 'runner' });
     const [workflow] = peer.shared(run);
     const [plan] = peer.plan(run);
@@ -33,7 +33,7 @@ describe('the DR kinds', () => {
     expect(specOf(plan)).toMatchObject({ serviceAccountName: 'runner' });
   });
 
-  it('make a stage wait for the one before it, and tell the workflow which one it is', () => {
+  it('make each stage depend on the previous one and pass the stage index to the workflow', () => {
     const [plan] = bcs().plan(run);
     expect(specOf(plan)).toEqual({
       failurePolicy: 'Stop',
@@ -55,7 +55,7 @@ describe('the DR kinds', () => {
     });
   });
 
-  it('spell out what the original adds only by its webhook, and try nothing twice', () => {
+  it('set the defaults that bcs-drplan-controller adds only in its webhook, and disable retries', () => {
     const [workflow] = bcs().shared(run);
     const { actions, failurePolicy } = specOf(workflow) as { actions: unknown[]; failurePolicy: string };
     expect(failurePolicy).toBe('FailFast');
@@ -72,7 +72,7 @@ describe('the DR kinds', () => {
     });
   });
 
-  it('use nothing in the original controller that only Drover knows', () => {
+  it('use no Drover-only fields with bcs-drplan-controller', () => {
     const again = { ...run, name: 'run-7-r1', plan: 'run-7' };
     expect(specOf(bcs().run(again))).toEqual({ planRef: 'run-7', operationType: 'Execute' });
     expect(specOf(drover({}).run(again))).toEqual({
@@ -83,7 +83,7 @@ describe('the DR kinds', () => {
     expect(specOf(bcs().plan(run)[0])).not.toHaveProperty('serviceAccountName');
   });
 
-  it('share a workflow among the runs of a variant only', () => {
+  it('share a workflow only among runs of the same variant', () => {
     const name = (variant: number): string | undefined =>
       drover({}).shared({ ...run, variant })[0]?.metadata.name;
     expect(name(1)).not.toBe(name(2));
@@ -91,7 +91,7 @@ describe('the DR kinds', () => {
     expect(JSON.stringify(plan)).toContain(`"name":"${name(2)}"`);
   });
 
-  it('wait for the workflow before the plan, as the original judges a plan once only', () => {
+  it('wait for the workflow before the plan, because bcs-drplan-controller validates a plan only once', () => {
     const { sharedAccepted, accepted } = bcs();
     expect(sharedAccepted?.type.kind).toBe('DRWorkflow');
     expect(accepted?.type.kind).toBe('DRPlan');
@@ -113,7 +113,7 @@ describe('the DR kinds', () => {
     expect(bcs().phase(withStatus({ phase }))).toBe(expected);
   });
 
-  it('count what an ended execution shows as going on', () => {
+  it('count the steps that a finished execution still shows as running', () => {
     const status = {
       phase: 'Canceled',
       stageStatuses: [
@@ -129,7 +129,7 @@ describe('the DR kinds', () => {
     expect(bcs().openSteps(withStatus({}))).toBeUndefined();
   });
 
-  it('are cancelled by the annotation', () => {
+  it('cancel with the annotation', () => {
     expect(drover({}).cancel(withStatus({}))).toEqual({
       kind: 'merge',
       patch: { metadata: { annotations: { 'dr.bkbcs.tencent.com/cancel': 'true' } } },
@@ -154,7 +154,7 @@ describe('KubeVela', () => {
     });
   });
 
-  it('has a group for a stage, and calls by the step definition that was chosen', () => {
+  it('uses one step group per stage, and the selected step definition for calls', () => {
     const run = kubevela({ step: 'request-long' }).run(planned({ stages: 2, actions: 2, delay: 10_000 }));
     const { steps } = (specOf(run) as { workflowSpec: { steps: { type: string; subSteps: unknown[] }[] } })
       .workflowSpec;
@@ -166,8 +166,8 @@ describe('KubeVela', () => {
     });
   });
 
-  it('has no form for workflows inside of a stage', () => {
-    expect(() => kubevela({}).run(planned({ stages: 1, workflows: 2, actions: 1 }))).toThrow(/no workflows/);
+  it('rejects several workflows in a stage', () => {
+    expect(() => kubevela({}).run(planned({ stages: 1, workflows: 2, actions: 1 }))).toThrow(/does not support several workflows/);
   });
 
   it.each([
@@ -181,7 +181,7 @@ describe('KubeVela', () => {
     expect(kubevela({}).phase(withStatus({ status }))).toBe(expected);
   });
 
-  it('counts steps and their parts that are shown as going on', () => {
+  it('counts steps and substeps that are still shown as running', () => {
     const steps = [
       { phase: 'succeeded', subSteps: [{ phase: 'succeeded' }] },
       { phase: 'running', subSteps: [{ phase: 'running' }, {}] },
@@ -189,7 +189,7 @@ describe('KubeVela', () => {
     expect(kubevela({}).openSteps(withStatus({ steps }))).toBe(3);
   });
 
-  it('is told to end by its status', () => {
+  it('cancels a run by patching its status', () => {
     const required = { finished: false, mode: {}, status: '' };
     const patchOf = (status: unknown): unknown => kubevela({}).cancel(withStatus(status));
     expect(patchOf(undefined)).toEqual({
@@ -204,11 +204,11 @@ describe('KubeVela', () => {
   });
 });
 
-it('knows every controller by its name', () => {
+it('finds every peer by name', () => {
   for (const name of PEERS) expect(peerOf(name, {}).name).toBe(name);
 });
 
-it('writes delays as the recorder reads them', () => {
+it('formats delays and call paths as the recorder expects', () => {
   expect(delayQuery({ stages: 1, actions: 1 })).toBe('');
   expect(delayQuery({ stages: 1, actions: 1, delay: 2000 })).toBe('?delay=2000');
   expect(delayQuery({ stages: 1, actions: 1, delay: [3000, 7000] })).toBe('?delay=3000-7000');

@@ -33,7 +33,7 @@ const results = (...scenarios: ScenarioResult[]): Results => ({
 });
 
 describe('repetitions', () => {
-  it('are brought together by their median', () => {
+  it('are summarized by their median', () => {
     const [summary] = summarize([30, 10, 20].map((value) => [{ name: 'p50', value, unit: 'ms' }]));
     expect(summary).toEqual({ name: 'p50', unit: 'ms', median: 20, min: 10, max: 30, values: [30, 10, 20] });
   });
@@ -68,17 +68,17 @@ describe('targets', () => {
     expect(verdict(140)).toEqual({ kind: 'met', text: '<= 180 (140) met, stretch too' });
     expect(verdict(181)).toEqual({ kind: 'missed', text: '<= 180 (140) missed' });
   });
-  it('say nothing about a smaller size', () => {
+  it('do not apply to a smaller size', () => {
     expect(verdict(500, { runs: 10 })).toBeUndefined();
   });
-  it('are excused where an empty run takes nearly as long', () => {
+  it('are excused when an empty run takes nearly as long', () => {
     expect(verdict(200, { floor: 180 })).toMatchObject({ kind: 'excused' });
     expect(verdict(200, { floor: 100 })).toEqual({
       kind: 'missed',
       text: '<= 180 (140) missed; an empty run is 50 % of it',
     });
   });
-  it('turn the share round where more is better', () => {
+  it('invert the ratio to the floor when higher is better', () => {
     const rate: Target = {
       scenario: 'throughput',
       figure: '1x1 throughput',
@@ -89,7 +89,7 @@ describe('targets', () => {
     const all = results(own, scenario('floor', { '1x1 throughput': [440] }));
     expect(judge([rate], all, own, { name: '1x1 throughput', median: 400 })?.kind).toBe('excused');
   });
-  it('are set for scenarios and sizes that there are', () => {
+  it('refer only to existing scenarios and sizes', () => {
     for (const { scenario: name, sizes = {} } of TARGETS) {
       const known = SCENARIOS.find((item) => item.name === name);
       expect(Object.keys(known?.sizes ?? {}), name).toEqual(expect.arrayContaining(Object.keys(sizes)));
@@ -98,7 +98,7 @@ describe('targets', () => {
 });
 
 describe('the report', () => {
-  it('shows how a figure stands to an earlier one', () => {
+  it('compares a figure with an earlier result', () => {
     const before = scenario('latency', { '1x1 p50': [200] });
     const of = (value: number) => scenario('latency', { '1x1 p50': [value] }).figures[0]!;
     expect(comparison(of(100), before, plain)).toBe('0.50x');
@@ -117,7 +117,7 @@ describe('the report', () => {
     expect(lines.join('\n')).not.toContain('\u001b');
     expect(lines.find((line) => line.includes('1x1 p50'))).toMatch(/150 ms\s+<= 180 \(140\) met$/);
   });
-  it('begins with what was measured, and its version where that is not Drover', () => {
+  it('starts with the measured controller, and includes its version unless it is Drover', () => {
     const measured = results(scenario('latency', { '1x1 p50': [150] }));
     const first = (all: Results): string | undefined => reportLines(all, { style: plain, all: false })[0];
     expect(first(measured)).toBe('drover, ephemeral');
@@ -131,7 +131,7 @@ describe('the report', () => {
     [1.234, '1.23'],
     [0.0456, '0.046'],
     [Number.NaN, '-'],
-  ])('writes %d as %s', (value, text) => {
+  ])('formats %d as %s', (value, text) => {
     expect(number(value)).toBe(text);
   });
 });

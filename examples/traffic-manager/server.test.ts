@@ -19,7 +19,7 @@ const put = (manager: TrafficManager, path: string, body: unknown, key?: string)
     headers: { 'content-type': 'application/json', ...(key !== undefined && { 'idempotency-key': key }) },
   });
 
-test('a request that is sent again with its key has its effect once', async () => {
+test('a request that is repeated with the same key takes effect once', async () => {
   const manager = await start();
   await put(manager, '/sites/site-b/weight', { weight: 40 }, 'k1');
   await put(manager, '/sites/site-b/weight', { weight: 60 }, 'k2');
@@ -41,7 +41,7 @@ test('a key cannot be used for another request', async () => {
   expect(manager.state().maintenance).toBe(true);
 });
 
-test('a refused request leaves its key free, and requests without a key are counted apart', async () => {
+test('a rejected request does not use up its key, and requests without a key are counted separately', async () => {
   const manager = await start();
   expect((await put(manager, '/sites/site-b/weight', { weight: 101 }, 'k1')).status).toBe(400);
   expect((await put(manager, '/sites/nowhere/weight', { weight: 1 }, 'k1')).status).toBe(404);
@@ -50,7 +50,7 @@ test('a refused request leaves its key free, and requests without a key are coun
   expect(manager.effects()).toMatchObject({ unkeyed: 1, duplicates: [] });
 });
 
-test('sessions of a site end some time after its weight went to 0', async () => {
+test('the sessions of a site drain after its weight is set to 0', async () => {
   const manager = await start();
   await put(manager, '/sites/site-a/weight', { weight: 0 });
   expect((await fetch(`${manager.url}/sites/site-a/drained`)).status).toBe(503);
@@ -59,7 +59,7 @@ test('sessions of a site end some time after its weight went to 0', async () => 
     .toBe(200);
 });
 
-test('the URL asks for failures, before or after the effect', async () => {
+test('query parameters inject a failure before or after the effect', async () => {
   const manager = await start();
   const before = '/sites/site-b/weight?fail=503&times=1';
   expect((await put(manager, before, { weight: 5 }, 'k1')).status).toBe(503);
@@ -70,7 +70,7 @@ test('the URL asks for failures, before or after the effect', async () => {
   expect(manager.state().sites['site-b']?.weight).toBe(7);
 });
 
-test('a client that goes away during the delay leaves no effect', async () => {
+test('a request has no effect if the client disconnects during the delay', async () => {
   const manager = await start();
   const request = fetch(`${manager.url}/maintenance?delay=200ms`, {
     method: 'PUT',
