@@ -1,4 +1,4 @@
-/** What admission refuses, what it lets in and what it warns of, as the API server tells it. */
+/** What admission rejects, accepts and warns about, as seen through the API server. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
@@ -40,12 +40,12 @@ const key = (kind: Kind, name: string) => ({
 });
 const expectRefused = (asked: Asked, status: number, message: RegExp): void => {
   expect(asked.message).toMatch(message);
-  // What one object can tell, its definition may have refused already.
+  // The CRD schema may reject an object before the webhook sees it.
   expect(asked.message).toMatch(/denied the request|is invalid/);
   expect(asked.status).toBe(status);
 };
 
-/** How often the bridge has been asked about objects of a kind. */
+/** Returns the number of admission reviews that the bridge has handled for a kind. */
 async function reviewsOf(kind: Kind): Promise<number> {
   const page = await (await fetch(servers.endpoints.metrics.bridge ?? '')).text();
   const counts = page.matchAll(/^drover_bridge_admission_seconds_count\{(.*)\} (\d+)$/gm);
@@ -60,7 +60,7 @@ describe('a workflow', () => {
     actions: [{ name: 'a', type: 'KubernetesResource', resource: { operation, manifest: text } }],
   });
 
-  it('names each wrong field with its value and what is allowed, for programs too [S1.9]', async () => {
+  it('is rejected with each invalid field, its value and the allowed values, also as machine-readable causes [S1.9]', async () => {
     const asked = await send('DRWorkflow', {
       failurePolicy: 'Continue',
       actions: [
@@ -68,7 +68,7 @@ describe('a workflow', () => {
         http('a', 'http://x/', { totalTimeout: '0s' }),
       ],
     });
-    expectRefused(asked, 422, /spec\.actions\[0\]\.hookType: is "Magic"; allowed are pre-install, /);
+    expectRefused(asked, 422, /spec\.actions\[0\]\.hookType: is "Magic"; must be one of pre-install, /);
     expect(asked.message).toMatch(/spec\.actions\[1\]\.totalTimeout: is "0s"; must be a duration/);
     const fields = asked.causes.map(({ field }) => field);
     expect(fields).toEqual(
@@ -77,14 +77,14 @@ describe('a workflow', () => {
   });
 
   it.each<[string, object, RegExp]>([
-    ['a manifest that is no YAML', manifest('kind: {'), /resource\.manifest/],
+    ['a manifest that is not YAML', manifest('kind: {'), /resource\.manifest/],
     [
-      'Patch without rollback',
+      'a Patch that has no rollback',
       manifest('apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}', 'Patch'),
       /rollback/,
     ],
     [
-      'a rollback of no known type',
+      'a rollback of an unknown type',
       { actions: [http('a', 'http://x/', { rollback: { type: 'Magic' } })] },
       /rollback\.type.*Magic/,
     ],
@@ -94,15 +94,15 @@ describe('a workflow', () => {
       /"b"/,
     ],
     [
-      'a hook that there is not',
+      'an unknown hook type',
       { actions: [http('a', 'http://x/', { hookType: 'pre-flight' })] },
       /hookType/,
     ],
-  ])('with %s is refused [S1.9] [S3.53]', async (_, spec, message) => {
+  ])('with %s is rejected [S1.9] [S3.53]', async (_, spec, message) => {
     expectRefused(await send('DRWorkflow', spec), 422, message);
   });
 
-  it('that is legal but dangerous is let in with a warning', async () => {
+  it('is admitted with a warning if it is valid but risky', async () => {
     const asked = await send('DRWorkflow', {
       executor: { type: 'Argo' },
       actions: [http('a', 'http://x/{{ .params.site }}')],
@@ -116,7 +116,7 @@ describe('a workflow', () => {
     );
   });
 
-  it('is checked on a change of its spec, and left alone on one of its metadata', async () => {
+  it('is validated when its spec changes, but not when only its metadata does', async () => {
     const { metadata } = await unreviewed.workflow('odd', {
       actions: [http('a', 'http://x/', { hookType: 'Magic' })],
     });
@@ -135,7 +135,7 @@ describe('a workflow', () => {
     const answer = await poll(
       () =>
         change(`Magic${unique('')}`).then(
-          () => 'let in',
+          () => 'admitted',
           (error: unknown) => String(error),
         ),
       (text) => text.includes('denied the request'),
@@ -151,7 +151,7 @@ describe('a workflow', () => {
     expect((await change()).spec.actions?.[0]).not.toHaveProperty('hookType');
   });
 
-  it('warns of the plans that a valid change makes invalid', async () => {
+  it('gets a warning about the plans that a valid change makes invalid', async () => {
     const name = unique('used');
     await stack.simplePlan(name, [http('a', 'http://x/{{ .params.site }}')], {
       plan: { globalParams: [{ name: 'site', value: 'b' }] },
@@ -167,7 +167,7 @@ describe('a workflow', () => {
         { name, metadata: { resourceVersion: found?.metadata.resourceVersion } },
       );
     };
-    // The bridge may write its status in between.
+    // Retry on conflict, because the bridge may write the status between the read and the update.
     const asked = await poll(change, ({ status }) => status !== 409);
     expect(asked.status).toBe(200);
     expect(asked.warnings.join()).toMatch(
@@ -186,18 +186,18 @@ describe('a plan', () => {
   });
 
   it.each<[string, object, RegExp]>([
-    ['stages of one name', { stages: [use('ok'), use('ok')] }, /stages\[1\]\.name.*"s"/],
+    ['duplicate stage names', { stages: [use('ok'), use('ok')] }, /stages\[1\]\.name.*"s"/],
     ['a cycle', { stages: [{ ...use('ok'), dependsOn: ['s'] }] }, /dependsOn/],
     [
-      'a value of another type',
+      'a value of the wrong type',
       { stages: [use('typed', { params: [{ name: 'count', value: 'many' }] })] },
       /spec\.stages\[0\]\.workflows\[0\]\.params\[0\].*"many".*number/s,
     ],
-  ])('with %s is refused [S4.3]', async (_, spec, message) => {
+  ])('with %s is rejected [S4.3]', async (_, spec, message) => {
     expectRefused(await send('DRPlan', spec), 422, message);
   });
 
-  it('is let in with a warning before its workflow and before its required parameters', async () => {
+  it('is admitted with a warning if its workflow or a required parameter is missing', async () => {
     const early = await send('DRPlan', { stages: [use('nowhere')] });
     expect(early.status).toBe(201);
     expect(early.warnings.join()).toMatch(/workflowRef: DRWorkflow ".*\/nowhere" does not exist/);
@@ -210,7 +210,7 @@ describe('a plan', () => {
     expect(open.warnings.join()).toMatch(/"site" is required/);
   });
 
-  it('that runs may be changed, and says from when on the change counts [S5.3]', async () => {
+  it('can be changed while it runs, with a warning about when the change applies [S5.3]', async () => {
     const name = unique('live');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
     const execution = await stack.execute(name);
@@ -223,7 +223,7 @@ describe('a plan', () => {
     );
     expect(asked).toMatchObject({
       status: 200,
-      warnings: [expect.stringContaining(`"${execution.metadata.name}" goes on with the plan as it was`)],
+      warnings: [expect.stringContaining(`"${execution.metadata.name}" continues with the plan as it was`)],
     });
     recorder.release(`/${name}`);
     await stack.ended(execution);
@@ -240,14 +240,14 @@ describe('an execution', () => {
   const revert = (planRef: string, revertExecutionRef: string): Promise<Asked> =>
     send('DRPlanExecution', { planRef, operationType: 'Revert', revertExecutionRef });
 
-  it('needs a plan that is there and valid', async () => {
+  it('requires an existing, valid plan', async () => {
     expectRefused(await execute('nowhere'), 403, /no DRPlan "nowhere"/);
     const name = unique('invalid');
     await send('DRPlan', { stages: [use('absent')] }, { name });
     expectRefused(await execute(name), 403, /is Invalid \(WorkflowNotFound\).*absent/);
   });
 
-  it('needs a plan that nobody runs on, and one that is Ready or may run again', async () => {
+  it('requires a plan that is not in use, and that is Ready or may be rerun', async () => {
     const name = unique('busy');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
     const first = await stack.execute(name);
@@ -260,7 +260,7 @@ describe('an execution', () => {
     expect((await execute(name, { rerun: 'Allowed' })).status).toBe(201);
   });
 
-  it('that reverts needs a target of its plan, ended, an Execute, and not reverted yet', async () => {
+  it('can revert only a finished Execute of the same plan that has not been reverted yet', async () => {
     const [name, other] = [unique('back'), unique('other')];
     for (const plan of [name, other]) {
       await stack.simplePlan(plan, [
@@ -274,11 +274,11 @@ describe('an execution', () => {
     expectRefused(await revert(other, first.metadata.name), 403, new RegExp(`ran plan "${name}"`));
     const undone = await stack.ended(await stack.revert(first));
     expect(undone.status?.phase).toBe('Succeeded');
-    expectRefused(await revert(name, first.metadata.name), 403, /was reverted by/);
+    expectRefused(await revert(name, first.metadata.name), 403, /was already reverted by/);
     expectRefused(await revert(name, undone.metadata.name), 403, /only an Execute can be reverted/);
   });
 
-  it('brings the parameters that are missing [S2.2]', async () => {
+  it('must supply the missing parameters [S2.2]', async () => {
     const name = unique('params');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}/{{ .params.count }}`)], {
       workflow: { parameters: [{ name: 'count', type: 'number', required: true }] },
@@ -292,7 +292,7 @@ describe('an execution', () => {
     expect((await execute(name, { params: [{ name: 'count', value: 2 }] })).status).toBe(201);
   });
 
-  it('that is a copy of another, or uses a name again, is let in to be recorded, and does not start [S5.11] [S5.12]', async () => {
+  it('that is a copy or reuses a name is admitted for the record, but does not start [S5.11] [S5.12]', async () => {
     const name = unique('copy');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
     const copy = unique('copied');
@@ -307,7 +307,7 @@ describe('an execution', () => {
     expect(recorder.of(`/${name}`)).toHaveLength(0);
   });
 
-  it('asks for a start deadline of seven days at most; one that is stored with more still starts [F21] [S5.10]', async () => {
+  it('is limited to a start deadline of seven days, but still starts if it was stored with a longer one [S5.10]', async () => {
     const name = unique('patient');
     const years = { startDeadlineSeconds: 63_072_000 };
     const refused = /spec\.startDeadlineSeconds: is 63072000; must be at most 604800 \(7 days\)/;
@@ -322,7 +322,7 @@ describe('an execution', () => {
     }
   });
 
-  it('cannot be changed, and can be labelled [S5.57]', async () => {
+  it('has an immutable spec, but can be labeled [S5.57]', async () => {
     const name = unique('fixed');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
     const { metadata } = await stack.ended(await stack.execute(name));
@@ -333,7 +333,7 @@ describe('an execution', () => {
     expect(await patch({ metadata: { labels } })).toMatchObject({ metadata: { labels } });
   });
 
-  it('is let in right after the plan and workflow it needs', async () => {
+  it('is admitted immediately after its plan and workflow are created', async () => {
     for (let n = 0; n < 5; n += 1) {
       const name = unique('at-once');
       await send('DRPlan', { stages: [use(name)] }, { name });
@@ -344,7 +344,7 @@ describe('an execution', () => {
   });
 });
 
-it('status is not asked about', async () => {
+it('does not review status updates', async () => {
   const plan = await stack.kube.create<DRPlan>({
     ...key('DRPlan', 'status'),
     metadata: { name: 'status', namespace: stack.namespace },

@@ -1,4 +1,4 @@
-/** The largest objects are looked at in time. */
+/** Admission reviews the largest objects within its timeout. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { DRPlanSpec } from '../../api/plan/types.js';
@@ -22,23 +22,26 @@ const actions = (count: number) =>
   );
 const site = { name: 'site', default: 'b' };
 
-/** With fewer than five answers to so many questions the bridge is too slow, however busy the machine is. */
+/** Fewer than five responses in this many requests means that the bridge is too slow, however busy the machine is. */
 const MAX_ASKS = 15;
 
-/** Seconds of processor time that the bridge has used so far: the same on a busy machine as on a quiet one. */
+/**
+ * Returns the CPU seconds that the bridge has used. Unlike elapsed time, this does not depend on the machine's load.
+ */
 async function used(): Promise<number> {
   const response = await fetch(servers.endpoints.metrics.bridge ?? '');
   return Number(/^process_cpu_seconds_total (\S+)$/m.exec(await response.text())?.[1]);
 }
 
-/** Seconds of the bridge's time for one review, as the mean over several dry runs, which store nothing. */
+/** Returns the bridge's mean CPU seconds per review, measured over several dry runs. */
 async function cost(kind: 'DRWorkflow' | 'DRPlan' | 'DRPlanExecution', spec: object): Promise<number> {
   const before = await used();
   let asks = 0;
   for (let answers = 0; answers < 5;) {
     asks += 1;
     const asked = await ask(stack.namespace, kind, 'probe', spec, { dryRun: true });
-    // The API server waits 5 s, then refuses. A busy machine may be too late for that; what a review costs is the same then.
+    // The API server rejects the request after 5 s. A busy machine may miss that deadline, but the review costs the
+    // same.
     if (asks < MAX_ASKS && asked.message.includes('context deadline exceeded')) continue;
     expect(asked.message).toBe('');
     expect(asked.status).toBe(201);
@@ -47,12 +50,12 @@ async function cost(kind: 'DRWorkflow' | 'DRPlan' | 'DRPlanExecution', spec: obj
   return ((await used()) - before) / asks;
 }
 
-it('an ordinary workflow costs a few milliseconds', async () => {
+it('reviews an ordinary workflow in a few milliseconds', async () => {
   expect(await cost('DRWorkflow', { parameters: [site], actions: actions(10) })).toBeLessThan(0.5);
 });
 
 it(
-  'workflows, plans and executions of 2,000 actions are answered in time [S6.9]',
+  'reviews workflows, plans and executions with 2,000 actions in time [S6.9]',
   { tags: ['nightly'] },
   async () => {
     const workflow = { parameters: [site], actions: actions(2000) };
@@ -65,7 +68,7 @@ it(
   },
 );
 
-it('200 stages are let in, and one more action than a run may have is not [SEC11] [S6.9]', async () => {
+it('admits 200 stages, but rejects one action over the limit for a run [SEC11] [S6.9]', async () => {
   await stack.workflow('ten', { parameters: [site], actions: actions(10) });
   const stages = (count: number) =>
     Array.from({ length: count }, (_, n) => ({
@@ -80,7 +83,7 @@ it('200 stages are let in, and one more action than a run may have is not [SEC11
   expect(asked.message).toMatch(/2001 actions.*2000/);
 });
 
-it('a parameter of a megabyte is let in [S6.11]', async () => {
+it('admits a one-megabyte parameter [S6.11]', async () => {
   const { metadata } = await stack.create<{ metadata: { name: string } }>({
     apiVersion: API_VERSION,
     kind: 'DRWorkflow',

@@ -1,4 +1,4 @@
-/** Who asked for an execution and for its cancel is what the API server says, not what the object claims. */
+/** The users who requested and cancelled an execution come from the API server, not from what the object claims. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -37,7 +37,7 @@ async function execute(user: string, annotations: Record<string, string>): Promi
   });
 }
 
-it('are stamped, whatever is claimed at create, in a patch or in a replace [SEC13]', async () => {
+it('stamps the real user, whatever a create, patch or replace claims [SEC13]', async () => {
   const execution = await execute('alice', {
     [requestedBy]: 'root',
     [cancelRequestedBy]: 'root',
@@ -84,11 +84,11 @@ it('are stamped, whatever is claimed at create, in a patch or in a replace [SEC1
   });
   const ended = await stack.ended(execution);
   expect(ended.status?.phase).toBe('Cancelled');
-  // The bridge's own writes leave the stamps as they are.
+  // The bridge's own writes leave the stamps unchanged.
   expect(ended.metadata.annotations).toMatchObject({ [requestedBy]: 'alice', [cancelRequestedBy]: 'bob' });
 });
 
-it('name the canceller of an execution without a claim of its own, and go with the cancel', async () => {
+it('stamps the user who cancels an execution, and removes that stamp with the cancel annotation', async () => {
   const execution = await execute('alice', {});
   await stack.until(execution, (now) => now.status?.stageStatuses?.[0]?.phase === 'Running');
   await as('dave').patch(

@@ -1,6 +1,6 @@
 /**
- * The measure of the house: a new kind of run, a new entity and a new action type are new files in their folders and one
- * entry in each of the lists. A copy of the house gets all three, is built, brought up, and runs them.
+ * Checks that adding a run kind, a long-lived kind or an action type takes only new files and one entry in each
+ * registry. The test adds all three to a copy of the repository, builds and starts it, and runs them.
  */
 import { execFile } from 'node:child_process';
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
@@ -18,7 +18,7 @@ import { poll } from '../support/stack.js';
 const exec = promisify(execFile);
 const TOY = 'test/extensibility/toy';
 
-/** The lists, and the lines that go into them: an import where there is none to widen, and an entry. */
+/** The lines to insert in each registry file: an import where needed, and an entry. */
 const ENTRIES: Record<string, [after: string, line: string][]> = {
   'api/kinds.ts': [
     ["import { DR_KINDS } from './plan/kinds.js';", "import { TOY_KINDS } from './toy/kinds.js';"],
@@ -64,7 +64,7 @@ const inHouse = (command: string, ...args: string[]) =>
 const compile = (...args: string[]) => inHouse(process.execPath, 'node_modules/typescript/bin/tsc', ...args);
 const drover = (...args: string[]) => inHouse(process.execPath, 'bin/drover.js', ...args);
 
-/** What is tracked, and what is new and not ignored: the house as it stands. */
+/** Copies the working tree: tracked files, and untracked files that are not ignored. */
 async function copyHouse(to: string): Promise<void> {
   const { stdout } = await exec('git', ['ls-files', '-co', '--exclude-standard', '-z'], {
     maxBuffer: 64 * 1024 * 1024,
@@ -74,7 +74,7 @@ async function copyHouse(to: string): Promise<void> {
     .filter((name) => name !== '' && !name.startsWith('test/extensibility/'))) {
     await mkdir(dirname(join(to, file)), { recursive: true });
     await cp(file, join(to, file)).catch((error: NodeJS.ErrnoException) => {
-      // Deleted and not yet committed.
+      // The file is deleted, but the deletion is not committed yet.
       if (error.code !== 'ENOENT') throw error;
     });
   }
@@ -131,17 +131,17 @@ const DR = 'dr.bkbcs.tencent.com/v1alpha1';
 const create = (apiVersion: string, kind: string, name: string, spec: object) =>
   kube.create({ apiVersion, kind, metadata: { name, namespace: 'default' }, spec });
 
-it('has every import where it may be, with the new files in it', async () => {
+it('passes the import rules with the new files', async () => {
   const { stdout } = await inHouse(process.execPath, 'dist/scripts/check-imports.js');
-  expect(stdout).toMatch(/0 arrows/);
+  expect(stdout).toMatch(/0 forbidden imports/);
 });
 
-it('has definitions of the new kinds, made from their descriptors', async () => {
+it('generates CRDs for the new kinds from their descriptors', async () => {
   const text = await readFile(join(house, 'deploy/crds/toy.drover.dev_errands.yaml'), 'utf8');
   expect(parse(text)).toMatchObject({ spec: { names: { kind: 'Errand', shortNames: ['errd'] } } });
 });
 
-it('a new kind of run runs, and the command line shows it', async () => {
+it('runs a new run kind and lists it in the CLI', async () => {
   await create(TOYS, 'Errand', 'milk', { what: 'milk' });
   const found = await until('Errand', 'milk', ({ status }) => status?.phase === 'Succeeded', TOYS);
   expect(found?.status?.message).toBe('fetched milk');
@@ -149,7 +149,7 @@ it('a new kind of run runs, and the command line shows it', async () => {
   expect(stdout).toMatch(/milk +Succeeded/);
 });
 
-it('a new entity is looked after: from its creation, through a change, to its end', async () => {
+it('reconciles a new long-lived kind through creation, update and deletion', async () => {
   await create(TOYS, 'Lamp', 'desk', { colour: 'red' });
   await until('Lamp', 'desk', ({ status }) => status?.colour === 'red', TOYS);
   const key = { apiVersion: TOYS, kind: 'Lamp', namespace: 'default', name: 'desk' };
@@ -165,7 +165,7 @@ it('a new entity is looked after: from its creation, through a change, to its en
   );
 });
 
-it('the command line checks files of a new kind', async () => {
+it('validates files of a new kind in the CLI', async () => {
   const file = join(house, 'lamp.yaml');
   await writeFile(
     file,
@@ -176,7 +176,7 @@ it('the command line checks files of a new kind', async () => {
   );
 });
 
-it('a new action type is carried out, checked and described', async () => {
+it('runs, validates and describes a new action type', async () => {
   const spec = { actions: [{ name: 'say', type: 'Echo', echo: { text: 'hello' } }] };
   await create(DR, 'DRWorkflow', 'says', spec);
   await create(DR, 'DRPlan', 'says', {

@@ -1,4 +1,6 @@
-/** What bridge and worker say of a run: one search finds all lines of it. The worker says how actions go to whoever looks closer. */
+/**
+ * One search finds all bridge and worker log lines about a run. The worker logs the progress of actions at debug level.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -61,7 +63,7 @@ afterAll(async () => {
   await Promise.all([stack.close(), recorder.close()]);
 });
 
-/** Lines of both programs that say anything of an execution. */
+/** Returns the bridge and worker log lines that mention an execution. */
 async function linesOf({ metadata: { name } }: DRPlanExecution): Promise<Line[]> {
   const { logs } = dataPaths(servers.dataDir);
   const texts = await Promise.all(
@@ -75,7 +77,7 @@ async function linesOf({ metadata: { name } }: DRPlanExecution): Promise<Line[]>
 
 describe('the log', () => {
   it.each(['good', 'cancelled', 'deleted'] as const)(
-    'names execution and plan in every line about a run that was %s',
+    'includes the execution and plan in every line about the %s run',
     async (which) => {
       const execution = ran[which];
       const lines = await linesOf(execution);
@@ -88,7 +90,7 @@ describe('the log', () => {
     },
   );
 
-  it('says of a run when it was started, cancelled and ended, and of each attempt how it ended', async () => {
+  it('records when a run starts, is cancelled and ends, and how each attempt ends', async () => {
     const said = async (execution: DRPlanExecution): Promise<string[]> =>
       (await linesOf(execution)).map(({ component, msg }) => `${component}: ${msg}`);
     expect(await said(ran.good)).toEqual(
@@ -100,7 +102,7 @@ describe('the log', () => {
     );
   });
 
-  it('names the action in every line of a worker about one', async () => {
+  it('includes the action in every worker line about it', async () => {
     const lines = (await linesOf(ran.good)).filter(({ component }) => component === 'worker');
     expect(lines.length).toBeGreaterThan(0);
     for (const line of lines) expect(line, JSON.stringify(line)).toMatchObject({ action: 'again' });
@@ -113,7 +115,7 @@ describe('the log', () => {
 });
 
 describe('traces', () => {
-  it('leave nothing where nobody has asked for them: no annotation, no header in a history', async () => {
+  it('add no annotation or history header while tracing is disabled', async () => {
     expect(Object.keys(ran.good.metadata.annotations ?? {})).not.toContain(ANNOTATIONS.traceparent);
     const { events } = await stack.temporal.workflow
       .getHandle(ran.good.status?.temporal?.workflowId ?? '')

@@ -1,5 +1,6 @@
 /**
- * What the running programs export: all that dashboards, alerts and the manual name. Every night promtool reads it too.
+ * The running components export every metric that the dashboards, alerts and manual refer to. The nightly run also
+ * checks the output with promtool.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +20,7 @@ import { servers } from '../support/servers.js';
 import { http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
-/** Programs of the stack; the server is this file's own. */
+/** Components of the shared stack. This file starts its own drover-server. */
 type Program = 'bridge' | 'worker';
 
 let stack: Stack;
@@ -53,7 +54,7 @@ beforeAll(async () => {
   ]);
   await Promise.all([stack.ended(await stack.execute('good')), stack.ended(await stack.execute('bad'))]);
   const failed = 'drover_bridge_runs_ended_total{operation="Execute",outcome="Failed"}';
-  // The status is seen a moment before the bridge has its answer.
+  // The status can become visible just before the bridge receives the response to its write.
   pages.bridge = await poll(
     () => scrape('bridge'),
     (page) => valueOf(page, failed) > valueOf(before, failed),
@@ -68,7 +69,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** Names of the series and of the metrics of a page. */
+/** Returns the series and metric names on a metrics page. */
 function namesOn(page: string): Set<string> {
   const series = [...page.matchAll(/^([a-z_][a-z0-9_]*)[{ ]/gim)].map(([, name = '']) => name);
   const types = [...page.matchAll(/^# TYPE (\S+) (\S+)$/gm)].flatMap(([, name = '', type]) =>
@@ -77,8 +78,8 @@ function namesOn(page: string): Set<string> {
   return new Set([...series, ...types]);
 }
 
-describe('what the programs export [S5.54]', () => {
-  it('has all that the manual lists, by program', () => {
+describe('exported metrics [S5.54]', () => {
+  it('include every metric that the manual lists for each component', () => {
     const { own, sdk, process } = metricTable();
     const missing = [...own, ...sdk, ...process].flatMap((row) =>
       row.programs
@@ -100,7 +101,7 @@ describe('what the programs export [S5.54]', () => {
     expect(untold).toEqual([]);
   });
 
-  it('has all that dashboards and alerts read', async () => {
+  it('include every metric that the dashboards and alerts query', async () => {
     const { groups } = parse(await readFile(ALERTS, 'utf8')) as { groups: { rules: { expr: string }[] }[] };
     const expressions = [
       ...groups.flatMap(({ rules }) => rules.map(({ expr }) => expr)),
@@ -115,7 +116,7 @@ describe('what the programs export [S5.54]', () => {
     expect([...read].filter((name) => !there.has(name) && !rare.has(name))).toEqual([]);
   });
 
-  it('tells what has happened, and names nothing of it', () => {
+  it('reflect the runs without exposing object names', () => {
     const { bridge, worker } = pages;
     for (const series of [
       'drover_bridge_runs_ended_total{operation="Execute",outcome="Succeeded"}',

@@ -1,6 +1,6 @@
 /**
- * What bridge and worker tell where it is switched on: traces to a collector, exemplars in metrics, profiles to those who
- * may. What is off by default is looked at in `logs.test.ts`.
+ * The optional telemetry of the bridge and worker: traces, metric exemplars, and profiles for authorized users.
+ * `logs.test.ts` covers the default, in which they are disabled.
  */
 import { readFile } from 'node:fs/promises';
 import { Worker } from '@temporalio/worker';
@@ -25,7 +25,7 @@ let collector: Collector;
 let execution: DRPlanExecution;
 const ports: Record<'bridge' | 'worker', number> = { bridge: 0, worker: 0 };
 
-/** What is in the request of the action, and must be in no span. */
+/** A value in the action's request that must not appear in any span. */
 const SECRET = 'not-for-collectors';
 
 beforeAll(async () => {
@@ -68,7 +68,7 @@ const traceId = (): string =>
   execution.metadata.annotations?.[ANNOTATIONS.traceparent]?.split('-')[1] ?? 'no trace';
 const spansOfRun = (): CollectedSpan[] => collector.spans.filter((span) => span.traceId === traceId());
 const named = (name: string): CollectedSpan[] => spansOfRun().filter((span) => span.name === name);
-/** Once the last span of the run has come: that of the run itself, which ends with it. */
+/** Waits for the last span, which belongs to the run itself and ends with it. */
 const whole = (): Promise<CollectedSpan[]> =>
   poll(
     () => Promise.resolve(spansOfRun()),
@@ -77,7 +77,7 @@ const whole = (): Promise<CollectedSpan[]> =>
   );
 
 describe('a trace of a run', () => {
-  it('leads from the admission review through bridge, workflow and activity to the request that goes out', async () => {
+  it('leads from the admission review through the bridge, workflow and activity to the outgoing request', async () => {
     const spans = await whole();
     const byId = new Map(spans.map((span) => [span.spanId, span]));
     const request = recorder.requests.find(({ path }) => path.startsWith('/traced'));
@@ -99,14 +99,14 @@ describe('a trace of a run', () => {
     expect(named('start execution')[0]).toMatchObject({ service: 'drover-bridge' });
   });
 
-  it('is one: every span but its root hangs below another one of it', async () => {
+  it('is a single tree in which every span but the root has a parent', async () => {
     const spans = await whole();
     const ids = new Set(spans.map(({ spanId }) => spanId));
     expect(spans.filter(({ parentSpanId = '' }) => !ids.has(parentSpanId)).map(({ name }) => name)).toEqual([
       'admission stamp',
     ]);
     expect(named('admission validate')).toHaveLength(1);
-    // What an action asks of the API server is a part of it.
+    // Requests to the API server are part of the trace.
     expect(
       spans.some(({ name, service }) => /^(get|create|patch) /.test(name) && service === 'drover-bridge'),
     ).toBe(true);
@@ -117,7 +117,7 @@ describe('a trace of a run', () => {
     expect(elsewhere).toEqual([]);
   });
 
-  it('names what it is about, and has no contents [SEC18]', async () => {
+  it('identifies its objects but contains no payloads [SEC18]', async () => {
     await whole();
     const own = `${stack.namespace}/${execution.metadata.name}`;
     const [call, fails] = named('RunActivity:http');
@@ -139,7 +139,7 @@ describe('a trace of a run', () => {
     expect(collector.spans.flatMap(({ events }) => events)).toEqual([]);
   });
 
-  it('is named by the lines of the log that belong to it', async () => {
+  it('is referenced by its log lines', async () => {
     const log = await readFile(`${servers.dataDir}/logs/bridge.log`, 'utf8');
     const ended = log
       .trimEnd()
@@ -149,7 +149,7 @@ describe('a trace of a run', () => {
     expect(ended).toMatchObject({ trace_id: traceId(), plan: 'traced' });
   });
 
-  it('goes on from what whoever creates the execution has written', async () => {
+  it('continues the traceparent that the execution\'s creator set', async () => {
     const theirs = { trace: 'c0ffee00c0ffee00c0ffee00c0ffee00', span: 'c0ffee00c0ffee00' };
     const made = await stack.create<DRPlanExecution>({
       apiVersion: execution.apiVersion,
@@ -169,7 +169,7 @@ describe('a trace of a run', () => {
     expect(spans.find(({ name }) => name === 'admission stamp')).toMatchObject({ parentSpanId: theirs.span });
   });
 
-  it('is carried on, and replayed, by a worker without traces', async () => {
+  it('can be resumed and replayed by a worker without tracing', async () => {
     const runId = execution.status?.temporal?.workflowId ?? '';
     const histories = await Promise.all(
       [runId, stageWorkflowId(runId, 0)].map(async (workflowId) => ({
@@ -190,7 +190,7 @@ describe('a trace of a run', () => {
 });
 
 describe('metrics with exemplars', () => {
-  it('name the trace of a run beside the bucket that it fell in, in the format of OpenMetrics', async () => {
+  it('attach a run\'s trace ID to its histogram bucket, in OpenMetrics format', async () => {
     const response = await fetch(servers.endpoints.metrics.bridge ?? '');
     expect(response.headers.get('content-type')).toMatch(/^application\/openmetrics-text/);
     const page = await response.text();
@@ -198,7 +198,7 @@ describe('metrics with exemplars', () => {
       /^drover_bridge_run_seconds_bucket\{.*\} \d+ # \{trace_id="([0-9a-f]{32})",span_id="[0-9a-f]{16}"\}/gm;
     const traces = [...page.matchAll(line)].map(([, trace]) => trace);
     expect(traces.length).toBeGreaterThan(0);
-    // The last run of each bucket.
+    // Each bucket has the exemplar of its latest run.
     const known = new Set(collector.spans.map((span) => span.traceId));
     expect(traces.filter((trace) => !known.has(trace ?? ''))).toEqual([]);
     expect(page.endsWith('# EOF\n')).toBe(true);
@@ -215,7 +215,7 @@ describe('profiles', () => {
       headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
     });
 
-  it('are taken by those who may, each of what he may', async () => {
+  it('are served only for the paths that the caller is authorized for', async () => {
     const { token, name } = await clusterToken(stack, [
       '/drover/profiles',
       '/drover/profiles/cpu',
@@ -229,7 +229,7 @@ describe('profiles', () => {
       ask('worker', `/drover/profiles/cpu?seconds=1&thread=${thread}`, token),
       ask('worker', '/drover/profiles/heap?seconds=1', token),
     ]);
-    // One at a time.
+    // Only one profile can be taken at a time.
     expect([workflows.status, heap.status].sort()).toEqual([200, 409]);
     expect(bridge.headers.get('content-disposition')).toMatch(
       /^attachment; filename="drover-bridge-.*\.cpuprofile"$/,
@@ -243,11 +243,11 @@ describe('profiles', () => {
     const snapshot = await ask('bridge', '/drover/profiles/heapsnapshot', token);
     expect(snapshot.status).toBe(403);
     expect(await snapshot.text()).toBe(
-      `"system:serviceaccount:${stack.namespace}:${name}" may not get the non-resource URL /drover/profiles/heapsnapshot\n`,
+      `"system:serviceaccount:${stack.namespace}:${name}" is not allowed to get the non-resource URL /drover/profiles/heapsnapshot\n`,
     );
   });
 
-  it('are refused to everybody else, and where what is asked for makes no sense [SEC18]', async () => {
+  it('are denied to unauthenticated callers and for invalid parameters [SEC18]', async () => {
     const [nobody, unknown] = await Promise.all([
       ask('worker', '/drover/profiles/cpu'),
       ask('worker', '/drover/profiles/cpu', 'made-up'),
@@ -264,10 +264,10 @@ describe('profiles', () => {
     );
   });
 
-  it('of all memory are for those who may read Secrets anyway', async () => {
+  it('include a full heap snapshot for callers trusted to read Secrets', async () => {
     const { token } = await clusterToken(stack, ['/drover/profiles/heapsnapshot']);
     const snapshot = await ask('bridge', '/drover/profiles/heapsnapshot', token);
-    // Some hundred megabytes follow.
+    // Read only the first chunk, because the snapshot is several hundred megabytes.
     const reader = snapshot.body?.getReader();
     const head = Buffer.from((await reader?.read())?.value ?? []).toString();
     await reader?.cancel();

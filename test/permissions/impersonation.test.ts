@@ -1,4 +1,7 @@
-/** Whom actions act as: an account without rights may do nothing, whatever lies between worker and API server. */
+/**
+ * The identity that actions run as. An account without permissions can do nothing, even with a proxy between the worker
+ * and the API server.
+ */
 import { createServer } from 'node:http';
 import type { IncomingHttpHeaders, Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -53,7 +56,10 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** A gateway with an administrator's credentials of its own; it may drop what it does not know. */
+/**
+ * Starts a proxy that uses its own administrator credentials. While `dropping` is set, it drops the impersonation
+ * headers.
+ */
 async function startProxy(): Promise<Server> {
   const endpoint = endpointOf(loadKubeConfig({ file: servers.kubeconfig }));
   const forwarded = ({ host: _, connection: __, ...headers }: IncomingHttpHeaders): IncomingHttpHeaders =>
@@ -145,7 +151,7 @@ const call = (path: string, name: string): Action => ({
   },
 });
 
-it('an account without rights may do nothing [SEC2]', async () => {
+it('denies everything to an account without permissions [SEC2]', async () => {
   expect(await act('powerless', create('made'))).toMatchObject({
     phase: 'Failed',
     reason: 'Forbidden',
@@ -154,7 +160,7 @@ it('an account without rights may do nothing [SEC2]', async () => {
   expect(await read('made')).toBeUndefined();
 });
 
-it('nothing is done when impersonation is lost on the way [SEC1]', async () => {
+it('does nothing if a proxy drops the impersonation headers [SEC1]', async () => {
   dropping = true;
   try {
     expect(await act('powerless', create('lost'))).toMatchObject({
@@ -169,7 +175,7 @@ it('nothing is done when impersonation is lost on the way [SEC1]', async () => {
 });
 
 it.each(['', ' ', 'a b', 'default:default'])(
-  'nothing is done for an account called %j, even where the controller may act itself [SEC1]',
+  'does nothing for an account named %j, even if the controller identity is enabled [SEC1]',
   async (account) => {
     const outcome = await act(account, create('odd'), { controllerIdentity: true });
     expect(outcome).toMatchObject({ phase: 'Failed', reason: 'NoServiceAccount', effect: 'None' });
@@ -177,7 +183,7 @@ it.each(['', ' ', 'a b', 'default:default'])(
   },
 );
 
-it('Secrets that an action names are read as the account [SEC2]', async () => {
+it('reads an action\'s Secrets as the service account [SEC2]', async () => {
   const refused = await act('powerless', call('refused', 'credentials'));
   expect(refused).toMatchObject({ phase: 'Failed', reason: 'Forbidden', effect: 'None' });
   expect(recorder.of('/refused')).toHaveLength(0);

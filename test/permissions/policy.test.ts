@@ -1,4 +1,4 @@
-/** What plans may do: at admission as far as it is written down, and in the worker for what is rendered. */
+/** DRPolicy enforcement: admission checks literal values, and the worker checks rendered ones. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { errorMessage } from '../../api/core/errors.js';
 import { API_VERSION } from '../../api/core/group.js';
@@ -66,7 +66,7 @@ const planOf = (actions: Action[], parameters: Parameter[] = []) =>
 const rbac = 'rbac.authorization.k8s.io/v1';
 
 describe('without a policy', () => {
-  it('a plan with an escalation is refused, each with its class [SEC10]', async () => {
+  it('rejects a plan with privilege escalations and names the class of each [SEC10]', async () => {
     const escalations: [string, object][] = [
       ['RBAC', { apiVersion: rbac, kind: 'ClusterRole', metadata: { name: 'x' } }],
       ['RBAC', { apiVersion: rbac, kind: 'RoleBinding', metadata: { name: 'x' } }],
@@ -108,7 +108,7 @@ describe('without a policy', () => {
     ];
     const actions = escalations.map(([, object], index) => resource(`a${index}`, object));
     const refused = await planOf([...actions, job('job', true)]).then(
-      () => 'let in',
+      () => 'admitted',
       (error: unknown) => errorMessage(error),
     );
     for (const [index, [name]] of escalations.entries()) {
@@ -119,7 +119,7 @@ describe('without a policy', () => {
     expect(refused).toMatch(/job\.template: .*PrivilegedPods: .*securityContext\.privileged is true/);
   });
 
-  it('what placeholders make of an action is refused when it runs, and nothing is done [SEC10]', async () => {
+  it('rejects an escalation that appears only after rendering, and does nothing [SEC10]', async () => {
     const name = unique('templated');
     const plan = await planOf(
       [
@@ -167,7 +167,7 @@ describe('a policy', () => {
     );
   });
 
-  it('limits kinds, operations and namespaces, makes plans Invalid that were not, and lets them be again [SEC2]', async () => {
+  it('limits kinds, operations and namespaces, and makes existing plans Invalid until it is deleted [SEC2]', async () => {
     const plan = await planOf([
       resource('ok', configMap('ok'), 'Apply'),
       resource('elsewhere', configMap('x', 'kube-public'), 'Apply'),
@@ -190,7 +190,7 @@ describe('a policy', () => {
     );
   });
 
-  it('limits hosts, accounts and clusters, also those that are known only in a run [SEC2]', async () => {
+  it('limits hosts, accounts and clusters, including those known only at run time [SEC2]', async () => {
     const host = new URL(recorder.url).hostname;
     const other = await openStack('limited');
     try {
@@ -230,10 +230,10 @@ describe('a policy', () => {
         (now) => actionAt(now, 0, 0, 1)?.reason === 'PolicyRefused',
       );
       expect(actionAt(ended, 0, 0, 0)?.phase).toBe('Succeeded');
-      expect(actionAt(ended, 0, 0, 1)?.message).toContain('evil.example.org:80 is none of the hosts');
+      expect(actionAt(ended, 0, 0, 1)?.message).toContain('evil.example.org:80 is not among the hosts');
       expect(actionAt(ended, 0, 0, 2)).toMatchObject({
         reason: 'PolicyRefused',
-        message: expect.stringContaining('other.example.org:6443 is none of the clusters'),
+        message: expect.stringContaining('other.example.org:6443 is not among the clusters'),
       });
       const written: Action = http('unlisted', 'http://evil.example.org/x');
       await poll(
@@ -242,20 +242,20 @@ describe('a policy', () => {
             () => '',
             (error: unknown) => String(error),
           ),
-        (message) => message.includes('evil.example.org:80 is none of the hosts'),
+        (message) => message.includes('evil.example.org:80 is not among the hosts'),
       );
       await policy({ serviceAccounts: ['acts'] }, [other.namespace]);
       await poll(
         () => other.getPlan('p'),
         (now) =>
-          condition(now, 'Ready')?.message.includes('may act as acts, and not as the controller') === true,
+          condition(now, 'Ready')?.message.includes('may act as acts, but not as the controller') === true,
       );
     } finally {
       await other.close();
     }
   });
 
-  it('is written by administrators only, and refused when it makes no sense', async () => {
+  it('can be written only by administrators, and is rejected if invalid', async () => {
     const bad = { apiVersion: API_VERSION, kind: 'DRPolicy', metadata: { name: 'bad' } };
     const write = (spec: object): Promise<KubeObject> => stack.create<KubeObject>({ ...bad, spec });
     await expect(write({ hosts: ['http://x/'] })).rejects.toThrow('spec.hosts');
@@ -269,20 +269,20 @@ describe('a policy', () => {
 describe('at admission, a policy', () => {
   const onConfigMaps: DRPolicySpec['kinds'] = [{ apiGroups: [''], kinds: ['ConfigMap'] }];
 
-  it('is refused where it says nothing that is allowed, with the path', async () => {
+  it('is rejected with the field path if a rule allows nothing', async () => {
     const asked = await ask('', 'DRPolicy', unique('policy'), { kinds: [{ apiGroups: [], kinds: ['Pod'] }] });
     expect(asked.status).toBe(422);
     expect(asked.message).toContain('spec.kinds[0].apiGroups');
   });
 
-  it('that stops a plan is let in with a warning that names the plan, and one that does not without', async () => {
+  it('gets a warning that names a plan only if it makes that plan Invalid', async () => {
     const plan = await planOf([resource('a', configMap('x'))]);
     const named = expect.stringContaining(
       `makes DRPlan "${stack.namespace}/${plan.metadata.name}" Invalid`,
     ) as unknown;
     const apply = (kinds: DRPolicySpec['kinds']) =>
       ask('', 'DRPolicy', unique('policy'), { namespaces: [stack.namespace], kinds }, { dryRun: true });
-    // The bridge may hear of the plan a moment later than this test.
+    // The bridge's cache may see the plan slightly later than this test does.
     const said = await poll(
       () => apply([{ apiGroups: ['apps'], kinds: ['Deployment'] }]),
       ({ warnings }) => warnings.length > 0,
