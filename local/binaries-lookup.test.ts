@@ -39,7 +39,7 @@ describe('lookup', () => {
     });
   });
 
-  it('uses the cache when the PATH has too old a program, and says so', async () => {
+  it('uses the cache and reports the reason when the binary on the PATH is too old', async () => {
     await onPath('etcd', 'etcd Version: 3.4.1');
     await program(join(await buildFolder('kubernetes', env), 'etcd'), '');
     const { found, rejected } = await lookup(['etcd'], env);
@@ -49,7 +49,7 @@ describe('lookup', () => {
     ]);
   });
 
-  it('finds Helm, which only tests and scripts use, on the PATH or as it was built', async () => {
+  it('finds Helm, which only tests and scripts use, on the PATH or in the build cache', async () => {
     await onPath('helm', 'v3.17.4+gabcdef0');
     await program(join(await buildFolder('helm', env), 'helm'), '');
     const { found, rejected } = await lookup(['helm'], env);
@@ -59,7 +59,7 @@ describe('lookup', () => {
     expect((await lookup(['helm'], env)).found.helm).toMatchObject({ version: '4.2.0', source: 'path' });
   });
 
-  it('takes the control plane from the PATH only as a whole', async () => {
+  it('uses the control plane from the PATH only if all of its binaries are there', async () => {
     await onPath('kube-apiserver', 'Kubernetes v1.36.0');
     await onPath('kube-scheduler', 'Kubernetes v1.36.0');
     const partly = await lookup(trio, env);

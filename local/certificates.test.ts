@@ -17,7 +17,7 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
 describe('CertificateAuthority', () => {
-  it('issues certificates with which client and server trust each other', async () => {
+  it('issues certificates that work for mutual TLS', async () => {
     const ca = await CertificateAuthority.open(folder, 'ca');
     const hosts = ['localhost', '127.0.0.1'];
     const server = await ca.issue({ name: 'server', commonName: 'server', hosts, usage: ['server'] });
@@ -42,7 +42,7 @@ describe('CertificateAuthority', () => {
     await new Promise((resolve) => listener.close(resolve));
   });
 
-  it('gives the same certificates again, and keeps the keys private', async () => {
+  it('reuses existing certificates and keeps the keys private', async () => {
     const first = await CertificateAuthority.open(folder, 'ca');
     const one = await first.issue({ name: 'a', commonName: 'a', usage: ['client'] });
     const second = await CertificateAuthority.open(folder, 'ca');

@@ -14,8 +14,8 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-describe('a data dir', () => {
-  it('that is not there yet can be made, and is not by looking [F24]', async () => {
+describe('a data directory', () => {
+  it('that does not exist can be created, and checking it does not create it', async () => {
     const root = join(folder, 'a', 'b');
     expect(await dataDirProblem(root)).toBeUndefined();
     expect(await readdir(folder)).toEqual([]);
@@ -23,25 +23,25 @@ describe('a data dir', () => {
     expect(await readdir(join(folder, 'a'))).toEqual(['b']);
   });
 
-  it('that is a file, or below one, is told by up and doctor before anything is done [F24]', async () => {
+  it('that is a file or is under one is reported by up and doctor before any change', async () => {
     const file = join(folder, 'file');
     await writeFile(file, '');
     for (const dataDir of [file, join(file, 'below')]) {
       await expect(up({ dataDir, progress: () => undefined })).rejects.toThrow(
-        `the data dir ${dataDir} cannot be used: ${file} is not a folder; choose another with --data-dir`,
+        `the data dir ${dataDir} cannot be used: ${file} is not a directory; choose another with --data-dir`,
       );
       expect(await doctor({ dataDir })).toContainEqual(
         expect.objectContaining({
           subject: 'data dir',
           level: 'problem',
-          message: `${file} is not a folder`,
+          message: `${file} is not a directory`,
         }),
       );
     }
   });
 
-  // Who may do everything is refused nothing.
-  it.skipIf(process.getuid?.() === 0)('that may not be written is told in words [F24]', async () => {
+  // File permissions do not apply to root.
+  it.skipIf(process.getuid?.() === 0)('that is not writable is reported with a readable message', async () => {
     await chmod(folder, 0o500);
     for (const dataDir of [folder, join(folder, 'new')]) {
       const problem = `${folder} cannot be written: permission denied`;

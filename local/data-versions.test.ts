@@ -23,13 +23,13 @@ it('sets no minimum for a new data directory', async () => {
   expect(await readDataVersions(paths)).toEqual({});
 });
 
-it('keeps the version of a program that a later start does not use', async () => {
+it('keeps the version of a binary that a later start does not use', async () => {
   await recordDataVersions(paths, { 'kube-apiserver': found('1.34.3'), temporal: found('1.5.1') });
   await recordDataVersions(paths, { temporal: found('1.9.1'), kwok: found('0.7.0') });
   expect(await readDataVersions(paths)).toEqual({ 'kube-apiserver': '1.34.3', temporal: '1.9.1' });
 });
 
-it('reads the versions of a data directory without a record from its logs', async () => {
+it('reads the versions from the logs when the data directory has no record', async () => {
   await dataOfFirstRelease();
   await mkdir(paths.logs);
   const started = (version: string) => `I1226 11:56:05.244519   23988 server.go:150] Version: v${version}\n`;
@@ -43,7 +43,7 @@ it('assumes the versions that release 0.1.0 installed when there is neither a re
   expect(await readDataVersions(paths)).toEqual({ 'kube-apiserver': '1.36.3', temporal: '1.9.1' });
 });
 
-it('makes doctor report a data directory that is newer than every available program', async () => {
+it('makes doctor report a data directory that is newer than every available binary', async () => {
   await recordDataVersions(paths, { 'kube-apiserver': found('1.99.1') });
   const findings = await doctor({ dataDir: paths.root, env: { PATH: '', XDG_CACHE_HOME: paths.root } });
   expect(findings.find(({ subject }) => subject === 'kube-apiserver')).toMatchObject({
@@ -52,7 +52,7 @@ it('makes doctor report a data directory that is newer than every available prog
   });
 });
 
-it('names the file and the value of a damaged record', async () => {
+it('reports the file and the invalid value of a corrupted record', async () => {
   await mkdir(paths.data);
   await writeFile(join(paths.data, 'versions.json'), '{"etcd": "new"}');
   await expect(readDataVersions(paths)).rejects.toThrow(

@@ -41,7 +41,7 @@ afterEach(async () => {
   await new Promise((resolve) => server.close(resolve));
 });
 
-describe('a Python wheel that pip does not get', () => {
+describe('a Python wheel when pip is unavailable', () => {
   const wheel = { file: 'tool-1-any.whl', sha256: sha256('the wheel'), pipPlatform: 'any' };
   const from = {
     name: 'tool',
@@ -56,22 +56,22 @@ describe('a Python wheel that pip does not get', () => {
     return () => void vi.unstubAllEnvs();
   });
 
-  it('is fetched from the index that is named, and must have its digest', async () => {
+  it('is fetched from the configured index and must match its digest', async () => {
     const listing = { files: [{ filename: wheel.file, url: `../../files/${wheel.file}` }] };
     files = { '/simple/tool/': JSON.stringify(listing), [`/files/${wheel.file}`]: 'another' };
     await expect(get({ PIP_INDEX_URL: `${sources.github}/simple/` })).rejects.toThrow(sha256('another'));
   });
 
-  it('gives the index the password of its URL, and shows it nowhere', async () => {
+  it('sends the password in the index URL and keeps it out of errors', async () => {
     const heard: unknown[] = [];
     server.on('request', ({ headers }) => heard.push(headers.authorization));
     const index = sources.github.replace('//', '//me:s%40cret@');
     const failure = await get({ PIP_INDEX_URL: index }).catch((error: unknown) => String(error));
-    expect(failure).toContain(`; ${sources.github}/tool/ answered 404`);
+    expect(failure).toContain(`; ${sources.github}/tool/ returned 404`);
     expect(heard).toEqual([`Basic ${btoa('me:s@cret')}`]);
   });
 
-  it('says what to set where none is named', async () => {
+  it('names the variable to set when no index is configured', async () => {
     await expect(get({})).rejects.toThrow('without pip, set PIP_INDEX_URL');
     expect(asked).toEqual([]);
   });
@@ -82,23 +82,23 @@ describe('a Kubernetes release', () => {
   const get = (): Promise<Buffer> =>
     kubernetesRelease(downloader, 'kube-scheduler', linux, sources)!(() => undefined);
 
-  it('is taken when it has the digest published beside it', async () => {
+  it('is accepted when it matches its published digest', async () => {
     files = { [path]: 'program', [`${path}.sha256`]: `${sha256('program')}\n` };
     expect((await get()).toString()).toBe('program');
   });
 
-  it('is refused when it has another digest', async () => {
+  it('is rejected when its digest does not match', async () => {
     files = { [path]: 'tampered', [`${path}.sha256`]: sha256('program') };
-    await expect(get()).rejects.toThrow(/has SHA-256 .* was published; it was not used/);
+    await expect(get()).rejects.toThrow(/has SHA-256 .* was published, so it was not used/);
   });
 
-  it('is refused when no digest is published', async () => {
+  it('is rejected when no digest is published', async () => {
     files = { [path]: 'program' };
-    await expect(get()).rejects.toThrow(/\.sha256 answered 404/);
+    await expect(get()).rejects.toThrow(/\.sha256 returned 404/);
     expect(asked).toEqual([`${path}.sha256`]);
   });
 
-  it('does not exist for the server programs on macOS', () => {
+  it('does not exist for the server binaries on macOS', () => {
     const mac = { os: 'darwin', arch: 'arm64' } as const;
     expect(kubernetesRelease(downloader, 'kube-apiserver', mac, sources)).toBeUndefined();
     expect(kubernetesRelease(downloader, 'kubectl', mac, sources)).toBeDefined();
@@ -111,29 +111,29 @@ describe('a GitHub release', () => {
   const file = `/${asset.repository}/releases/download/${asset.tag}/${asset.file}`;
   const get = (): Promise<Buffer> => githubRelease(downloader, asset, sources)(() => undefined);
 
-  it('is taken when it has the digest GitHub states', async () => {
+  it('is accepted when it matches the digest from GitHub', async () => {
     const assets = [{ name: asset.file, digest: `sha256:${sha256('kwok')}` }];
     files = { [api]: JSON.stringify({ assets }), [file]: 'kwok' };
     expect((await get()).toString()).toBe('kwok');
   });
 
-  it('is not even fetched when no digest is stated', async () => {
+  it('is not downloaded when GitHub has no digest for it', async () => {
     files = { [api]: JSON.stringify({ assets: [{ name: asset.file, digest: null }] }), [file]: 'kwok' };
     await expect(get()).rejects.toThrow(/publishes no SHA-256 for kwok-linux-amd64/);
     expect(asked).toEqual([api]);
   });
 });
 
-it('Helm is refused when its archive has another digest than the one published beside it', async () => {
+it('rejects a Helm archive that does not match its published digest', async () => {
   const archive = `/helm-v${versions.helm}-linux-amd64.tar.gz`;
   files = { [archive]: 'tampered', [`${archive}.sha256sum`]: `${sha256('archive')}  helm.tar.gz\n` };
   await expect(helmRelease(downloader, linux, sources)(() => undefined)).rejects.toThrow(
-    /has SHA-256 .* was published; it was not used/,
+    /has SHA-256 .* was published, so it was not used/,
   );
 });
 
 describe('the downloader', () => {
-  it('asks a host that does not answer only once', async () => {
+  it('tries an unreachable host only once', async () => {
     const port = (server.address() as AddressInfo).port;
     await new Promise((resolve) => server.close(resolve));
     const url = `http://127.0.0.1:${port}/x`;
@@ -145,7 +145,7 @@ describe('the downloader', () => {
     expect(asked).toEqual([]);
   });
 
-  it('tells how much has arrived', async () => {
+  it('reports download progress', async () => {
     files = { '/x': 'x'.repeat(1000) };
     const seen: number[] = [];
     const port = (server.address() as AddressInfo).port;
@@ -155,7 +155,7 @@ describe('the downloader', () => {
 });
 
 describe('goTarget', () => {
-  it('names machines as Go does', () => {
+  it('maps platforms to Go\'s OS and architecture names', () => {
     expect(goTarget('darwin', 'arm64')).toEqual({ os: 'darwin', arch: 'arm64' });
     expect(goTarget('linux', 'x64')).toEqual({ os: 'linux', arch: 'amd64' });
     expect(() => goTarget('win32', 'x64')).toThrow(/Linux and macOS.*win32 x64/);
@@ -163,7 +163,7 @@ describe('goTarget', () => {
 });
 
 describe('checkDigest', () => {
-  it('takes capital letters too', () => {
+  it('accepts an uppercase digest', () => {
     expect(() => checkDigest(Buffer.from('a'), sha256('a').toUpperCase(), 'a')).not.toThrow();
   });
 });

@@ -13,14 +13,14 @@ async function listen(): Promise<number> {
 }
 
 describe('choosePorts', () => {
-  it('gives every name a free port of its own', async () => {
+  it('assigns a distinct free port to every name', async () => {
     const names = ['a', 'b', 'c', 'd'] as const;
     const ports = await choosePorts({ names, remembered: {}, keep: () => false });
     expect(new Set(Object.values(ports)).size).toBe(4);
     for (const port of Object.values(ports)) expect(await isPortFree(port)).toBe(true);
   });
 
-  it('leaves out a port that another has chosen, and does not listen on yet', async () => {
+  it('skips a port that is reserved but not yet bound', async () => {
     const draws = [0, 0.5];
     const ports = await choosePorts({
       names: ['a'],
@@ -43,7 +43,7 @@ describe('choosePorts', () => {
     expect(ports).toEqual({ a: 23456 });
   });
 
-  it('keeps a remembered port that its own process uses, and leaves one that a stranger uses', async () => {
+  it('keeps a remembered port that its own process uses, and replaces one that another process uses', async () => {
     const busy = await listen();
     const own = await choosePorts({ names: ['a'], remembered: { a: busy }, keep: () => true });
     expect(own.a).toBe(busy);
@@ -51,7 +51,7 @@ describe('choosePorts', () => {
     expect(other.a).not.toBe(busy);
   });
 
-  it('waits a moment for a remembered port that what has died still holds', async () => {
+  it('waits briefly for a dead process to release a remembered port', async () => {
     const free = [false, false, true];
     const request = { names: ['a'], remembered: { a: 23456 }, keep: () => false };
     const isFree = (): Promise<boolean> => Promise.resolve(free.shift() ?? false);
@@ -64,7 +64,7 @@ describe('choosePorts', () => {
     expect(taken.a).not.toBe(23456);
   });
 
-  it('never gives a new name the port another one remembers', async () => {
+  it('never assigns a remembered port to a new name', async () => {
     const ports = await choosePorts({
       names: ['fresh', 'old'],
       remembered: { old: 20000 },
@@ -79,7 +79,7 @@ describe('choosePorts', () => {
     expect(ports.fresh).not.toBe(20000);
   });
 
-  it('gives up with a clear error when nothing is free', async () => {
+  it('fails with a clear error when no port is free', async () => {
     const request = { names: ['a'], remembered: {}, keep: () => false, isFree: () => Promise.resolve(false) };
     await expect(choosePorts(request)).rejects.toThrow(/no free port on 127\.0\.0\.1 .* for a/);
   });

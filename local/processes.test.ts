@@ -25,7 +25,7 @@ async function spec(script: string, over: Partial<ProcessSpec> = {}): Promise<Pr
 }
 
 describe('started processes', () => {
-  it('run with the environment given, write to their log, and stop', async () => {
+  it('run with the given environment, write to their log, and stop', async () => {
     const script = 'console.log(process.env.FOO, process.env.GONE); setInterval(() => {}, 1000)';
     process.env['GONE'] = 'still here';
     const made = await spec(script, { env: { FOO: 'bar', GONE: undefined } });
@@ -37,7 +37,7 @@ describe('started processes', () => {
     expect(await stopProcess(record, 5000)).toBe('was-not-running');
   });
 
-  it('are killed when they ignore the request to end', async () => {
+  it('are killed when they ignore SIGTERM', async () => {
     let up = false;
     const made = await spec(
       "process.on('SIGTERM', () => {}); console.log('on'); setInterval(() => {}, 1000)",
@@ -52,7 +52,7 @@ describe('started processes', () => {
     expect(await stopProcess(record, 200)).toBe('killed');
   });
 
-  it('are left alone when another process has their pid', async () => {
+  it('are not signaled when the PID belongs to a different process', async () => {
     const record = await startDetached(await spec('setInterval(() => {}, 1000)'));
     const impostor = { ...record, identity: 'another/1' };
     expect(await isAlive(impostor)).toBe(false);
@@ -61,7 +61,7 @@ describe('started processes', () => {
     await stopProcess(record, 5000);
   });
 
-  it('show what they last wrote when they end before they are ready', async () => {
+  it('have their last log lines reported when they exit before they are ready', async () => {
     const made = await spec("console.log('no licence'); process.exit(3)", {
       ready: () => Promise.resolve(false),
     });
@@ -69,7 +69,7 @@ describe('started processes', () => {
     await expect(failure).rejects.toThrow(/worker.*\n.*no licence/s);
   });
 
-  it('say which program could not be started', async () => {
+  it('report the binary that could not be started', async () => {
     const made = await spec('', { command: '/no/such/program' });
     await expect(startDetached(made)).rejects.toThrow(
       /worker \(\/no\/such\/program\) did not start: .*ENOENT/,

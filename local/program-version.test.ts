@@ -11,28 +11,28 @@ describe('parseVersion', () => {
     ['Client Version: v1.32.4-dispatcher', [1, 32, 4]],
   ])('%s', (text, version) => expect(parseVersion(text)).toEqual(version));
 
-  it('finds nothing where there is nothing', () => {
+  it('returns undefined for text without a version', () => {
     expect(parseVersion('usage: etcd')).toBeUndefined();
     expect(parseVersion('127.0.0.1')).toBeUndefined();
   });
 });
 
 describe('compareVersions', () => {
-  it('compares numbers, not letters', () => {
+  it('compares numerically, not lexically', () => {
     expect(compareVersions([1, 10, 0], [1, 9, 9])).toBeGreaterThan(0);
     expect(compareVersions([1, 9, 9], [2, 0, 0])).toBeLessThan(0);
     expect(compareVersions([1, 2, 3], [1, 2, 3])).toBe(0);
   });
 });
 
-describe('a program on the PATH', () => {
-  it('is accepted from the oldest version on', () => {
+describe('a binary on the PATH', () => {
+  it('is accepted at or above the minimum version', () => {
     expect(refuseVersion('kube-apiserver', [1, 34, 0])).toBeUndefined();
     expect(refuseVersion('kube-apiserver', [1, 40, 1])).toBeUndefined();
     expect(refuseVersion('temporal', [1, 0, 0])).toBeUndefined();
   });
 
-  it('is refused with the reason when it is older, of another major, or says nothing', () => {
+  it('is rejected with a reason if it is too old, has a different major version, or reports no version', () => {
     expect(refuseVersion('kube-apiserver', [1, 30, 9])).toBe('version 1.30.9 is older than 1.31.0');
     expect(refuseVersion('temporal', [2, 0, 0])).toBe('version 2.0.0: only 1.x is known to work');
     expect(refuseVersion('etcd', undefined)).toBe("it does not report its version");

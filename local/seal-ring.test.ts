@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-it('[F17] up keeps a ring of one key that only its owner reads, and keeps its keys', async () => {
+it('creates a keyring with one key that only its owner can read, and preserves existing keys', async () => {
   const path = join(folder, 'data', 'ring.json');
   await ensureSealRing(path);
   const made = await readFile(path, 'utf8');

@@ -44,18 +44,18 @@ describe('unzipEntry', () => {
     },
   ]);
 
-  it('reads stored and packed files', () => {
+  it('reads stored and deflated files', () => {
     expect(unzipEntry(archive, (n) => n === 'a/stored')?.toString()).toBe('as it is');
     expect(unzipEntry(archive, (n) => n.endsWith('packed'))?.toString()).toBe('x'.repeat(500));
   });
 
-  it('has no answer for a file that is not in it', () => {
+  it('returns undefined for a missing entry', () => {
     expect(unzipEntry(archive, (n) => n === 'c')).toBeUndefined();
   });
 
-  it('refuses what is not a zip archive, and methods it does not know', () => {
+  it('rejects a non-zip file and an unknown compression method', () => {
     expect(() => unzipEntry(Buffer.from('hello'), () => true)).toThrow('not a zip archive');
     const odd = zip([{ name: 'z', content: 'z', method: 12 }]);
-    expect(() => unzipEntry(odd, () => true)).toThrow('packed by unknown method 12');
+    expect(() => unzipEntry(odd, () => true)).toThrow('uses unknown compression method 12');
   });
 });

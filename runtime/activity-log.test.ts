@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { nameActivities } from './activity-log.js';
 
-it('names what an activity is about in every line about it, once that is known', async () => {
+it('adds the subject of an activity to its log attributes once the input is known', async () => {
   const about = (input: unknown): Record<string, string> =>
     typeof input === 'string' ? { plan: input } : {};
   const interceptors = nameActivities(about)({} as never);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { createClusterClaim, REMEMBERED_WORDS } from './cluster-claim.js';
 import type { ClaimNote, ClaimState, ClaimWords, ClusterClaim } from './cluster-claim.js';
 
-/** Temporal, clusters and a clock. */
+/** A fake clock and a fake claim record in Temporal. */
 function createWorld() {
   const world = { now: 0, place: 'a', note: undefined as string | undefined };
   const note: ClaimNote = {
@@ -21,7 +21,7 @@ interface Memory {
   version: number;
 }
 
-/** A program's access to what its cluster remembers. */
+/** Gives one process access to the claim tokens stored in its cluster. */
 function wordsOf(memory: Memory): ClaimWords {
   let seen = -1;
   return {
@@ -47,7 +47,7 @@ const fresh = (): Memory => {
 };
 const copyOf = (memory: Memory): Memory => ({ ...memory });
 const kinds = (states: readonly ClaimState[]): string[] => states.map(({ kind }) => kind);
-/** All look, one after the other, again and again. */
+/** Polls each claim in turn every 5 simulated seconds for `ms`, and returns the final states. */
 async function pass(ms: number, ...programs: readonly ClusterClaim[]): Promise<string[]> {
   let last: ClaimState[] = [];
   for (const end = world.now + ms; world.now < end; world.now += 5000) {
@@ -57,7 +57,7 @@ async function pass(ms: number, ...programs: readonly ClusterClaim[]): Promise<s
   return kinds(last);
 }
 
-it('[F25] is held by all replicas of one installation, one of which says new words [S6.18]', async () => {
+it('is held by all replicas of one installation, and one of them rotates the token [S6.18]', async () => {
   const memory = fresh();
   const [one, two] = [program(memory), program(memory)];
   expect(await pass(10_000, one, two)).toEqual(['held', 'held']);
@@ -65,24 +65,24 @@ it('[F25] is held by all replicas of one installation, one of which says new wor
   expect(await pass(300_000, one, two)).toEqual(['held', 'held']);
   expect(world.note).not.toBe(first);
   expect(memory.words).toContain(`a/${world.note}`);
-  // One that starts while the others are away takes the word for its own.
+  // A replica that starts while the others are down recognizes the token as its own.
   world.now += 3_600_000;
   expect(await program(memory).look()).toEqual({ kind: 'held' });
 });
 
-it('[F25] is taken for an installation that was restored from the same etcd, while the first one works [S6.18]', async () => {
+it('is reported as taken to an installation restored from the same etcd while the first one runs [S6.18]', async () => {
   const memory = fresh();
   const first = program(memory);
   await pass(60_000, first);
   const copy = copyOf(memory);
-  // The backup is some words old.
+  // The backup is now several tokens old.
   await pass(120_000, first);
   const second = program(copy);
   expect(await pass(600_000, first, second)).toEqual(['held', 'taken']);
   expect(await pass(20_000, first, program(copy, false))).toEqual(['held', 'taken']);
 });
 
-it('[F25] passes to the one that is left, a minute after the last word, and never back', async () => {
+it('passes to a remaining installation a minute after the last rotation, and never passes back', async () => {
   const memory = fresh();
   const first = program(memory);
   await pass(60_000, first);
@@ -91,13 +91,13 @@ it('[F25] passes to the one that is left, a minute after the last word, and neve
   const second = program(copy);
   const third = program(copyOf(copy));
   expect(await pass(60_000, second, third)).toEqual(['taken', 'taken']);
-  // Both see that the word has not changed: one of them is left.
+  // Both see that the token is unchanged, and only one of them wins.
   const after = await pass(60_000, second, third);
   expect(after.toSorted()).toEqual(['held', 'taken']);
   expect(await pass(300_000, first, second, third)).toEqual(['taken', ...after]);
 });
 
-it('[F25] stays held where the memory of the cluster is set back under a program that runs', async () => {
+it('stays held when the cluster state is restored under a running process', async () => {
   const memory = fresh();
   const first = program(memory);
   await pass(60_000, first);
@@ -108,7 +108,7 @@ it('[F25] stays held where the memory of the cluster is set back under a program
   expect(memory.words).toContain(`a/${world.note}`);
 });
 
-it('[F25] survives a crash between the two writes', async () => {
+it('survives a crash between the two writes', async () => {
   const memory = fresh();
   await pass(60_000, program(memory));
   for (let crashes = 0; crashes < REMEMBERED_WORDS - 1; crashes += 1) {
@@ -120,7 +120,7 @@ it('[F25] survives a crash between the two writes', async () => {
   }
 });
 
-it('[F25] stays held, by workers that start too, while Temporal takes no new word', async () => {
+it('stays held, including by new workers, while Temporal rejects new tokens', async () => {
   const memory = fresh();
   await pass(60_000, program(memory));
   const first = program(memory, true, { write: () => Promise.reject(new Error('not allowed')) });
@@ -130,7 +130,7 @@ it('[F25] stays held, by workers that start too, while Temporal takes no new wor
   expect(await program(memory, false).look()).toEqual({ kind: 'held' });
 });
 
-it('[F25] is not held by the slower one of two that claim an id for the first time', async () => {
+it('is not held by the slower of two installations that claim a new ID', async () => {
   const memory = fresh();
   const slow = program({ words: [], version: 0 }, true, {
     read: () => Promise.resolve({ place: world.place, word: undefined }),
@@ -139,7 +139,7 @@ it('[F25] is not held by the slower one of two that claim an id for the first ti
   expect((await slow.look()).kind).toBe('taken');
 });
 
-it('[F25] is still held after a while with another Temporal behind the same address [S6.18]', async () => {
+it('is still held after the same address temporarily served a different Temporal [S6.18]', async () => {
   const memory = fresh();
   const first = program(memory);
   expect(await pass(60_000, first)).toEqual(['held']);
@@ -149,7 +149,7 @@ it('[F25] is still held after a while with another Temporal behind the same addr
     expect(await pass(300_000, first)).toEqual(['held']);
   }
   Object.assign(world, { place: 'a', note: standing });
-  // A program that starts anew knows it too, and takes nobody's word of one place for its own in another.
+  // A restarted process recognizes the token too, but does not accept a token from one Temporal in another.
   expect(await program(memory).look()).toEqual({ kind: 'held' });
   Object.assign(world, { place: 'd', note: standing });
   expect(kinds([await program(memory).look()])).toEqual(['taken']);

@@ -13,7 +13,7 @@ const encodingOf = (payload: Payload | undefined): string =>
 const actions = (count: number) =>
   Array.from({ length: count }, (_, index) => ({ name: `action-${index}`, type: 'Job', timeoutMs: 300_000 }));
 
-it('[F3] makes large payloads much smaller, and leaves small ones for people to read', async () => {
+it('compresses large payloads and leaves small ones readable', async () => {
   const [large, small, noise] = await codec.encode([
     payloadOf(actions(2000)),
     payloadOf(actions(10)),
@@ -25,7 +25,7 @@ it('[F3] makes large payloads much smaller, and leaves small ones for people to 
   expect(encodingOf(noise)).toBe('binary/plain');
 });
 
-it('[F3] gives back what was written, alone and before another codec', async () => {
+it('round-trips payloads, alone and chained with another codec', async () => {
   const flip = {
     encode: (payloads: Payload[]) =>
       Promise.resolve(
@@ -48,14 +48,14 @@ it('[F3] gives back what was written, alone and before another codec', async () 
 });
 
 it.each([80 * 1024 * 1024, 12 * 1024 * 1024, 1024 * 1024])(
-  '[F3] refuses what inflates without measure: %d bytes of nothing',
+  'rejects a decompression bomb of %d zero bytes',
   async (bytes) => {
     const bomb = { metadata: { encoding: Buffer.from(COMPRESSED) }, data: deflateSync(Buffer.alloc(bytes)) };
     await expect(codec.decode([bomb])).rejects.toThrow();
   },
 );
 
-it('[F3] leaves what would shrink so well that it would be refused', async () => {
+it('does not compress a payload that decoding would reject as a decompression bomb', async () => {
   const payload = payloadOf('x'.repeat(1024 * 1024));
   expect(await codec.encode([payload])).toEqual([payload]);
 });

@@ -12,7 +12,7 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
 describe('withLock', () => {
-  it('lets one in at a time and leaves nothing behind', async () => {
+  it('admits one holder at a time and leaves no files behind', async () => {
     const path = join(folder, 'lock');
     let inside = 0;
     let most = 0;
@@ -33,7 +33,7 @@ describe('withLock', () => {
     expect(await withLock(path, { timeoutMs: 100 }, () => Promise.resolve('mine'))).toBe('mine');
   });
 
-  it('names the holder when it does not get the lock in time', async () => {
+  it('names the holder when it times out', async () => {
     const path = join(folder, 'lock');
     const waits: number[] = [];
     await withLock(path, { timeoutMs: 100 }, async () => {
@@ -45,7 +45,7 @@ describe('withLock', () => {
     expect(waits).toEqual([process.pid]);
   });
 
-  it('is free again after the work has thrown', async () => {
+  it('releases the lock when the callback throws', async () => {
     const path = join(folder, 'lock');
     const failing = withLock(path, { timeoutMs: 100 }, () => Promise.reject(new Error('boom')));
     await expect(failing).rejects.toThrow('boom');

@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest';
 import { jsonPatch, mergePatch } from './json-patch.js';
 
 describe('mergePatch', () => {
-  it('merges maps, replaces lists and removes by null', () => {
+  it('merges maps, replaces lists and removes keys set to null', () => {
     expect(mergePatch({ a: { b: 1, c: 2 }, l: [1, 2] }, { a: { b: null, d: 3 }, l: [9] })).toEqual({
       a: { c: 2, d: 3 },
       l: [9],
     });
   });
 
-  it('leaves its input as it was', () => {
+  it('does not modify its input', () => {
     const input = { a: { b: 1 } };
     mergePatch(input, { a: { b: 2 } });
     expect(input).toEqual({ a: { b: 1 } });
@@ -45,7 +45,7 @@ describe('jsonPatch', () => {
     expect(jsonPatch(document, [{ op: 'test', path: '/no/such', value: 1 }])).toEqual(document);
   });
 
-  it('copies null from a key that is not there, moves nothing, and takes a path without its first slash as it is', () => {
+  it('copies a missing key as null, ignores a move from one, and tolerates a path without a leading slash', () => {
     const from = '/spec/no';
     expect(jsonPatch(document, [{ op: 'copy', from, path: '/copy' }])).toMatchObject({ copy: null });
     expect(jsonPatch(document, [{ op: 'move', from, path: '/moved' }])).toEqual(document);
@@ -53,24 +53,24 @@ describe('jsonPatch', () => {
     expect(jsonPatch(document, [{ op: 'add', path: 'data/x', value: 1 }])).toMatchObject({ x: 1 });
   });
 
-  it('adds what a replace does not find in an object, as Clusternet does', () => {
+  it('adds a missing object key on replace, as Clusternet does', () => {
     expect(jsonPatch(document, [{ op: 'replace', path: '/spec/new', value: 1 }])).toMatchObject({
       spec: { replicas: 1, new: 1 },
     });
   });
 
-  it('refuses a place that a list does not have', () => {
+  it('rejects an invalid list index', () => {
     expect(() => jsonPatch(document, [{ op: 'remove', path: '/spec/list/7' }])).toThrow(
-      'no place 7 in a list of 2',
+      'index 7 is out of range for a list of 2',
     );
-    expect(() => jsonPatch(document, [{ op: 'add', path: '/spec/list/x', value: 1 }])).toThrow('no place x');
+    expect(() => jsonPatch(document, [{ op: 'add', path: '/spec/list/x', value: 1 }])).toThrow('index x is out of range');
   });
 
   it('replaces the whole document at the empty path', () => {
     expect(jsonPatch(document, [{ op: 'replace', path: '', value: { a: 1 } }])).toEqual({ a: 1 });
   });
 
-  it('refuses a failed test and an unknown operation', () => {
+  it('rejects a failed test and an unknown operation', () => {
     expect(() => jsonPatch(document, [{ op: 'test', path: '/spec/replicas', value: 2 }])).toThrow(
       'test failed',
     );

@@ -13,11 +13,11 @@ import {
   type World,
 } from './world.js';
 
-/** Plays the API server: keeps objects, applies writes, removes what is deleted and has no finalizer left. */
+/** A fake API server that stores objects, applies writes, and removes deleted objects that have no finalizers. */
 class Store {
   readonly objects = new Map<Resource, TypedObject[]>();
   readonly warnings: string[] = [];
-  /** What the deployer of real child clusters has dealt with. */
+  /** The Description generations, by UID, that the deployer for real child clusters has handled. */
   readonly handled = new Map<string, number>();
   now = new Date('2026-01-01T00:00:00Z');
   #uid = 0;
@@ -73,7 +73,7 @@ class Store {
     return { ...Object.fromEntries(all), handled: this.handled } as World;
   }
 
-  /** Reconciles until nothing is left to do; fails when that never comes. */
+  /** Reconciles until there are no more writes. Throws if that takes more than 30 passes. */
   settle(): void {
     for (let pass = 0; pass < 30; pass++) {
       const writes = reconcile(this.world(), this.now);
@@ -174,7 +174,7 @@ describe('a ManagedCluster', () => {
     (store.find('managedclusters', 'site-a', 'clusternet-site-a') as ManagedCluster).status?.conditions?.[0]
       ?.status;
 
-  it('is Ready, and its heartbeat goes on', () => {
+  it('is Ready and keeps sending heartbeats', () => {
     const seen = (): unknown =>
       (store.find('managedclusters', 'site-a', 'clusternet-site-a') as ManagedCluster).status
         ?.lastObservedTime;
@@ -185,7 +185,7 @@ describe('a ManagedCluster', () => {
     expect(seen()).toBe('2026-01-01T00:01:00Z');
   });
 
-  it('can be put out of reach and comes back', () => {
+  it('can become unreachable and recover', () => {
     const annotate = (value: string | null): void =>
       store.patch('managedclusters', 'site-a', 'clusternet-site-a', {
         metadata: { annotations: { [simulatorAnnotations.notReady]: value } },
@@ -226,7 +226,7 @@ describe('a Subscription', () => {
     expect(data('b')).toBeUndefined();
   });
 
-  it('moves with its affinity', () => {
+  it('moves when its affinity changes', () => {
     subscription({ matchLabels: { site: 'a' } });
     store.settle();
     store.patch('subscriptions', 'shop', 'default', {
@@ -238,7 +238,7 @@ describe('a Subscription', () => {
     expect(description('b')?.status?.phase).toBe('Success');
   });
 
-  it('is un-deployed everywhere when nothing matches, with a warning', () => {
+  it('is undeployed everywhere, with a warning, when no cluster matches', () => {
     subscription({});
     store.settle();
     expect(store.all('bases')).toHaveLength(2);
@@ -251,7 +251,7 @@ describe('a Subscription', () => {
     expect(store.warnings.join()).toContain('FailedScheduling');
   });
 
-  it('waits for its Bases to go, which do not wait for what they have deployed', () => {
+  it('waits for its Bases to be deleted, but they do not wait for their Descriptions', () => {
     subscription({});
     store.settle();
     store.patch('managedclusters', 'site-a', 'clusternet-site-a', {
@@ -270,7 +270,7 @@ describe('a Subscription', () => {
     expect(store.all('descriptions')).toEqual([]);
   });
 
-  it('marks what belongs to it as the real controllers do', () => {
+  it('labels related objects as the real controllers do', () => {
     subscription({ matchLabels: { site: 'a' } });
     store.settle();
     const own = store.find('subscriptions', 'shop', 'default')!.metadata;
@@ -302,7 +302,7 @@ describe('a Subscription', () => {
     expect(store.all('manifests')[0]?.metadata.labels).not.toHaveProperty(own.uid!);
   });
 
-  it('gets two Bases in a cluster by a race, and a change reaches one of them only', () => {
+  it('can get two Bases in one cluster through a race, and a change then reaches only one', () => {
     store.patch('managedclusters', 'site-a', 'clusternet-site-a', {
       metadata: { annotations: { [simulatorAnnotations.twoBases]: 'yes' } },
     });
@@ -319,7 +319,7 @@ describe('a Subscription', () => {
     expect(store.all('descriptions')).toEqual([]);
   });
 
-  it('without feeds is removed', () => {
+  it('loses its Descriptions when it has no feeds', () => {
     subscription({ matchLabels: { site: 'a' } });
     store.settle();
     store.patch('subscriptions', 'shop', 'default', { spec: { feeds: [] } });
@@ -328,7 +328,7 @@ describe('a Subscription', () => {
     expect(store.all('descriptions')).toEqual([]);
   });
 
-  it('gets no Description while a feed does not exist, and a warning says why', () => {
+  it('gets a warning and no Description while a feed does not exist', () => {
     store.add('subscriptions', {
       metadata: { name: 'shop', namespace: 'default' },
       spec: { subscribers: [{ clusterAffinity: {} }], feeds: [{ ...feed, name: 'nowhere' }] },
@@ -339,7 +339,7 @@ describe('a Subscription', () => {
     expect(store.warnings.join()).toContain('nonexistent ConfigMap shop/nowhere');
   });
 
-  it('fails where the cluster is told to fail', () => {
+  it('fails in a cluster that has the fail annotation', () => {
     store.patch('managedclusters', 'site-b', 'clusternet-site-b', {
       metadata: { annotations: { [simulatorAnnotations.fail]: 'no space' } },
     });
@@ -367,7 +367,7 @@ describe('a Localization', () => {
     store.settle();
   });
 
-  it('with ApplyNow takes effect at once, in its own cluster, and is taken back when removed', () => {
+  it('with ApplyNow takes effect immediately in its own cluster, and is reverted when deleted', () => {
     localization('now', { data: { mode: 'active' } });
     store.settle();
     expect(data('a')).toEqual({ mode: 'active', replicas: '1' });
@@ -378,7 +378,7 @@ describe('a Localization', () => {
     expect(data('a')).toEqual({ mode: 'standby', replicas: '1' });
   });
 
-  it('with ApplyLater waits for the next change of what is deployed', () => {
+  it('with ApplyLater waits for the next change to the feed', () => {
     localization('later', { data: { mode: 'active' } }, { overridePolicy: 'ApplyLater' });
     store.settle();
     expect(data('a')).toEqual({ mode: 'standby', replicas: '1' });
@@ -392,14 +392,14 @@ describe('a Localization', () => {
     expect(data('a')).toEqual({ mode: 'active', replicas: '2' });
   });
 
-  it('of higher priority wins, whichever came first', () => {
+  it('with a higher priority wins regardless of creation order', () => {
     localization('high', { data: { mode: 'high' } }, { priority: 600 });
     localization('low', { data: { mode: 'low', replicas: '5' } }, { priority: 400 });
     store.settle();
     expect(data('a')).toEqual({ mode: 'high', replicas: '5' });
   });
 
-  it('that cannot be read stops the cluster from changing, and a warning says why', () => {
+  it('that cannot be parsed blocks changes to the cluster and causes a warning', () => {
     localization('broken', '{"data": ');
     store.settle();
     expect(data('a')).toEqual({ mode: 'standby', replicas: '1' });
@@ -410,7 +410,7 @@ describe('a Localization', () => {
     expect(store.warnings.join()).toContain(`Localization FailedSynced: ${cause}`);
   });
 
-  it('with ApplyLater is taken in by a change of an ApplyNow one of any cluster, not by other clusters joining', () => {
+  it('with ApplyLater is applied when an ApplyNow one changes in any cluster, but not when a cluster joins', () => {
     localization('later', { data: { mode: 'active' } }, { overridePolicy: 'ApplyLater' });
     store.settle();
     cluster('c');
@@ -425,7 +425,7 @@ describe('a Localization', () => {
     expect(data('a')).toEqual({ mode: 'active', replicas: '1' });
   });
 
-  it('cannot go while another one of its feed cannot be read', () => {
+  it('cannot be deleted while another one for the same feed cannot be parsed', () => {
     localization('good', { data: { mode: 'active' } });
     localization('broken', '{"data": ');
     store.settle();
@@ -438,13 +438,13 @@ describe('a Localization', () => {
     expect(data('a')).toEqual({ mode: 'standby', replicas: '1' });
   });
 
-  it('of type Helm is merged into an object too', () => {
+  it('of type Helm is also merged into a plain object', () => {
     localization('helm', '', { overrides: [{ name: 'h', type: 'Helm', value: 'data: {mode: helm}' }] });
     store.settle();
     expect(data('a')).toEqual({ mode: 'helm', replicas: '1' });
   });
 
-  it('of equal priority wins by the second within the minute in which it was created, not by its age', () => {
+  it('of equal priority is ordered by the seconds field of its creation time, not by age', () => {
     localization('older', { data: { mode: 'older' } });
     localization('newer', { data: { mode: 'newer' } });
     const create = (name: string, creationTimestamp: string): void =>
@@ -455,7 +455,7 @@ describe('a Localization', () => {
     expect(data('a')).toMatchObject({ mode: 'older' });
   });
 
-  it('whose JSONPatch names a path that does not exist changes nothing, without a word', () => {
+  it('whose JSONPatch path does not exist silently changes nothing', () => {
     const value = '[{"op":"remove","path":"/data/nowhere"}]';
     localization('missing', '', { overrides: [{ name: 'm', type: 'JSONPatch', value }] });
     store.settle();
@@ -463,7 +463,7 @@ describe('a Localization', () => {
     expect(store.warnings).toEqual([]);
   });
 
-  it('changes the document inside a text field, as newer versions can', () => {
+  it('patches a document inside a string field, as newer Clusternet versions can', () => {
     store.patch('manifests', 'configmaps.shop.settings', manifestNamespace, {
       template: { data: { config: 'db: {host: a, port: 1}' } },
     });
@@ -478,7 +478,7 @@ describe('a Localization', () => {
     expect(data('a')).toMatchObject({ config: 'db:\n  host: b\n' });
   });
 
-  it('comes after a Globalization', () => {
+  it('is applied after a Globalization', () => {
     store.add('globalizations', {
       metadata: { name: 'everywhere' },
       spec: {
@@ -513,7 +513,7 @@ describe('a cluster with a real API server', () => {
     store.settle();
   });
 
-  it('is deployed to once for each change; what it says of the former one stays until then', () => {
+  it('gets one deployment per change, and its status is not updated before then', () => {
     const name = description('a')!.metadata.name;
     expect(asked()).toEqual([`deploy ${name}`]);
     expect(description('a')?.status).toBeUndefined();
@@ -524,7 +524,7 @@ describe('a cluster with a real API server', () => {
     expect(asked()).toEqual([`deploy ${name}`]);
   });
 
-  it('is told to remove, after its lag, what a deleted Description holds', () => {
+  it('has the objects of a deleted Description removed after its lag', () => {
     annotate({ [simulatorAnnotations.lag]: '3' });
     const name = description('a')!.metadata.name;
     store.delete('descriptions', name, 'clusternet-site-a');
@@ -533,7 +533,7 @@ describe('a cluster with a real API server', () => {
     expect(asked()).toEqual([`undeploy ${name}`]);
   });
 
-  it('is let go when it is out of reach: the Description goes, nothing is removed', () => {
+  it('keeps its objects when a Description is deleted while it is unreachable', () => {
     annotate({ [simulatorAnnotations.notReady]: '1' });
     store.settle();
     store.delete('subscriptions', 'shop', 'default');
@@ -544,7 +544,7 @@ describe('a cluster with a real API server', () => {
 });
 
 describe('a HelmChart', () => {
-  it('is deployed by a Description of its own, with values from Helm overrides', () => {
+  it('is deployed by its own Description, with values from Helm overrides', () => {
     store.add('helmcharts', {
       metadata: { name: 'web', namespace: 'default' },
       spec: { repo: 'https://charts.invalid', chart: 'web', targetNamespace: 'web' },

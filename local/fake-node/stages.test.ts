@@ -21,7 +21,7 @@ describe('stagesFile', () => {
     expect(stages.every((s) => s.spec.resourceRef.kind === 'Pod')).toBe(true);
   });
 
-  it('ends pods of Jobs as their annotations say', () => {
+  it('completes Job pods according to their annotations', () => {
     const { selector, delay, next } = stage('end').spec;
     expect(delay?.durationFrom.expressionFrom).toBe(`.metadata.annotations["${podAnnotations.duration}"]`);
     expect(next.patches?.[0]?.template).toContain(`index $a "${podAnnotations.exitCode}"`);
@@ -35,7 +35,7 @@ describe('stagesFile', () => {
     expect(stage('remove').spec.next).toEqual({ delete: true });
   });
 
-  it('lets deleted pods take their time, and some never go [F9]', () => {
+  it('delays the removal of deleted pods, and never removes those annotated not to stop', () => {
     const { selector, delay } = stage('remove').spec;
     expect(delay).toMatchObject({
       durationMilliseconds: 1000,

@@ -50,7 +50,7 @@ const wire = (
   });
 
 describe('createCodecEndpoint', () => {
-  it('opens and seals payloads as the Web UI sends them', async () => {
+  it('decodes and encodes payloads in the format of the Web UI', async () => {
     const { codec, ask } = await serve();
     const clear = [defaultPayloadConverter.toPayload({ region: 'eu' })];
     const sealed = await codec.encode(clear);
@@ -64,9 +64,9 @@ describe('createCodecEndpoint', () => {
   });
 
   it.each([
-    ['another page', { origin: 'https://evil.example' }, 403, 'pages of https://evil.example may not ask'],
-    ['a host that renamed itself', { host: 'evil.example' }, 403, 'loopback names only'],
-  ])('refuses %s', async (_, headers, status, text) => {
+    ['a foreign origin', { origin: 'https://evil.example' }, 403, 'origin https://evil.example is not allowed'],
+    ['a non-loopback Host header', { host: 'evil.example' }, 403, 'only loopback host names'],
+  ])('rejects %s', async (_, headers, status, text) => {
     const { ask } = await serve();
     const answer = await ask('/decode', '{"payloads":[]}', headers);
     expect(answer.status).toBe(status);
@@ -75,23 +75,23 @@ describe('createCodecEndpoint', () => {
   });
 
   it.each([
-    ['no JSON', 'x', 400],
-    ['bytes that are no base64', '{"payloads":[{"data":"%%"}]}', 400],
-    ['too much', `{"payloads":[{"data":"${'A'.repeat(33 * 1024 * 1024)}"}]}`, 413],
-  ])('refuses %s', async (_, body, status) => {
+    ['invalid JSON', 'x', 400],
+    ['invalid base64', '{"payloads":[{"data":"%%"}]}', 400],
+    ['an oversized body', `{"payloads":[{"data":"${'A'.repeat(33 * 1024 * 1024)}"}]}`, 413],
+  ])('rejects %s', async (_, body, status) => {
     expect((await (await serve()).ask('/decode', body)).status).toBe(status);
   });
 
-  it('says that a payload does not open, and nothing of it', async () => {
+  it('reports a payload that cannot be decrypted without revealing it', async () => {
     const { ask } = await serve();
     const other = await serve();
     const sealed = await other.codec.encode([defaultPayloadConverter.toPayload('canary')]);
     const answer = await ask('/decode', wire(sealed));
     expect(answer.status).toBe(500);
-    expect(answer.text).toMatch(/does not open with the key "a"/);
+    expect(answer.text).toMatch(/cannot decrypt a payload with the key "a"/);
   });
 
-  it('asks who it is before anything is read', async () => {
+  it('authorizes the caller before reading the body', async () => {
     const { ask } = await serve({
       authorize: ({ token }) =>
         Promise.resolve(token === 'good' ? undefined : { status: 401, message: 'who?' }),

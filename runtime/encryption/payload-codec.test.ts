@@ -20,7 +20,7 @@ async function ringOf(entries: Record<string, string>, more: { now?: () => numbe
 }
 
 describe('createEncryptionCodec', () => {
-  it('gives back what it was given, and shows none of it on the way', async () => {
+  it('round-trips payloads without exposing the plaintext', async () => {
     const { ring } = await ringOf({ 'key-1': key() });
     const codec = createEncryptionCodec(ring);
     const values = [{ secret: 'canary-7f3a' }, null, 'ü😀', 12.5, []];
@@ -35,20 +35,20 @@ describe('createEncryptionCodec', () => {
     expect(opened.map((item) => defaultPayloadConverter.fromPayload(item))).toEqual(values);
   });
 
-  it('never seals the same payload twice alike', async () => {
+  it('produces a different ciphertext each time for the same payload', async () => {
     const { ring } = await ringOf({ a: key() });
     const codec = createEncryptionCodec(ring);
     const [first, second] = await codec.encode([payload('same'), payload('same')]);
     expect(Buffer.from(first!.data!).equals(Buffer.from(second!.data!))).toBe(false);
   });
 
-  it('lets payloads in the clear pass', async () => {
+  it('passes unencrypted payloads through', async () => {
     const { ring } = await ringOf({ a: key() });
     const clear = [payload('typed by hand')];
     expect(await createEncryptionCodec(ring).decode(clear)).toEqual(clear);
   });
 
-  it('refuses what was changed, shortened, or sealed with a key of another id', async () => {
+  it('rejects a payload that is modified, truncated, or labeled with another key ID', async () => {
     const { ring } = await ringOf({ active: 'a', a: key(), b: key() });
     const codec = createEncryptionCodec(ring);
     const [sealed] = await codec.encode([payload('x')]);
@@ -60,11 +60,11 @@ describe('createEncryptionCodec', () => {
       { ...sealed!, data: sealed!.data!.slice(0, 10) },
       { ...sealed!, metadata: renamed },
     ]) {
-      await expect(codec.decode([bad])).rejects.toThrow(/does not open with the key/);
+      await expect(codec.decode([bad])).rejects.toThrow(/cannot decrypt a payload with the key/);
     }
   });
 
-  it('opens old payloads after a rotation, and says which key is missing once it is gone', async () => {
+  it('decrypts old payloads after a rotation, and names the missing key after it is removed', async () => {
     const entries: Record<string, string> = { old: key() };
     let now = 0;
     const { ring } = await ringOf(entries, { now: () => now });
@@ -75,16 +75,16 @@ describe('createEncryptionCodec', () => {
     now = 31_000;
     const after = await codec.encode([payload('after')]);
     expect(Buffer.from(after[0]!.metadata!['encryption-key-id']!).toString()).toBe('new');
-    // A program that has not read the ring again meets the new key: it looks once more.
+    // A process with a stale keyring reloads it when it encounters the new key.
     expect(values(await createEncryptionCodec(late).decode(after))).toEqual(['after']);
     expect(values(await codec.decode([...before, ...after]))).toEqual(['before', 'after']);
     delete entries['old'];
     now = 62_000;
     await codec.encode([payload('later')]);
-    await expect(codec.decode(before)).rejects.toThrow(/the key "old", which is not in the ring/);
+    await expect(codec.decode(before)).rejects.toThrow(/the key "old", which is not in the keyring/);
   });
 
-  it('keeps the good keys when the ring becomes unusable', async () => {
+  it('keeps the last valid keys when the keyring becomes invalid', async () => {
     const entries: Record<string, string> = { a: key() };
     let now = 0;
     const { ring, faults } = await ringOf(entries, { now: () => now });
@@ -97,12 +97,12 @@ describe('createEncryptionCodec', () => {
 
 describe('parseKeys', () => {
   it.each([
-    [{}, 'there is no key in the ring'],
+    [{}, 'the keyring contains no keys'],
     [{ a: key(), b: key() }, "the entry \"active\" must name one of a, b"],
     [{ active: 'c', a: key() }, "\"active\" refers to unknown key \"c\"; available keys: a"],
     [{ a: 'short' }, "key \"a\" is not 32 bytes in base64; generate one with: openssl rand -base64 32"],
     [{ '../x': key() }, 'key id "../x"'],
-  ])('refuses %o', (entries, message) => {
+  ])('rejects %o', (entries, message) => {
     expect(() => parseKeys(entries as Record<string, string>)).toThrow(message);
   });
 });
