@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { serveHealth } from './health-server.js';
 
-it('serves liveness, readiness with what is missing, and metrics [S5.54]', async () => {
+it('serves liveness, readiness with the missing dependencies, and metrics [S5.54]', async () => {
   const missing = ['Temporal'];
   const server = await serveHealth({
     host: '127.0.0.1',
@@ -25,7 +25,7 @@ it('serves liveness, readiness with what is missing, and metrics [S5.54]', async
   }
 });
 
-it('says what went wrong when metrics cannot be gathered', async () => {
+it('returns the error when metrics cannot be collected', async () => {
   const server = await serveHealth({
     host: '127.0.0.1',
     ports: [0],

@@ -5,7 +5,7 @@ import { joinOpenMetrics } from './open-metrics.js';
 
 const config = { name: 'time_seconds', help: 'Time.', labelNames: ['kind'] as const, buckets: [1, 10] };
 
-it('a histogram names a trace beside the bucket, where its registry has exemplars', async () => {
+it('a histogram attaches a trace exemplar to the bucket if its registry supports exemplars', async () => {
   let trace: Record<string, string> | undefined = { trace_id: 'a1' };
   const registry = new ExemplarRegistry(() => trace);
   const histogram = createHistogram(registry, config);
@@ -21,13 +21,13 @@ it('a histogram names a trace beside the bucket, where its registry has exemplar
   expect(registry.contentType).toMatch(/^application\/openmetrics-text/);
 });
 
-it('a histogram of any other registry has none', async () => {
+it('a histogram in a plain registry has no exemplars', async () => {
   const registry = new Registry();
   createHistogram(registry, config).observe({ kind: 'x' }, 5);
   expect(await registry.metrics()).toMatch(/^time_seconds_bucket\{le="10",kind="x"\} 1$/m);
 });
 
-it('a page of the older format goes behind one of OpenMetrics', () => {
+it('appends a page in Prometheus text format to an OpenMetrics page', () => {
   const page = '# HELP a Help.\n# TYPE a gauge\na 1\n# EOF\n';
   const text = `# HELP b_total Help of b_total.
 # TYPE b_total counter

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
 import { listen } from './listen.js';
 
-it('says why a port cannot be had, and what to do', async () => {
+it('reports why a port cannot be bound and how to fix it', async () => {
   const at = { host: '127.0.0.1', port: 0, setting: '--metrics-port' };
   const first = createServer();
   await listen(first, at);
@@ -13,7 +13,7 @@ it('says why a port cannot be had, and what to do', async () => {
       `127.0.0.1:${port} (--metrics-port) is already in use: stop the process that listens on it, or set another port`,
     );
     await expect(listen(createServer(), { ...at, host: '192.0.2.1' })).rejects.toThrow(
-      '192.0.2.1 is no address of this machine',
+      '192.0.2.1 is not an address of this machine',
     );
   } finally {
     first.close();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { createLog } from './log.js';
 
-it('writes a line of JSON for each entry, with who wrote it', async () => {
+it('writes one JSON line per entry, with the component name', async () => {
   const path = join(tmpdir(), `drover-log-${process.pid}`);
   const file = await open(path, 'w');
   onTestFinished(async () => {
@@ -21,7 +21,7 @@ it('writes a line of JSON for each entry, with who wrote it', async () => {
   ]);
 });
 
-it('[F1] tells an error and its causes in a few words, without the objects that it carries', async () => {
+it('logs an error and its causes briefly, without the attached objects', async () => {
   const path = join(tmpdir(), `drover-log-error-${process.pid}`);
   const file = await open(path, 'w');
   onTestFinished(async () => {
@@ -56,8 +56,8 @@ it('[F1] tells an error and its causes in a few words, without the objects that 
   expect(other?.error).toEqual(line?.err);
 });
 
-// A device that is always full, as a disk may be.
-it.runIf(existsSync('/dev/full'))('goes on where nothing can be written', async () => {
+// /dev/full simulates a full disk.
+it.runIf(existsSync('/dev/full'))('keeps running when the log cannot be written', async () => {
   const file = await open('/dev/full', 'w');
   onTestFinished(() => file.close());
   const log = createLog({ component: 'bridge', fd: file.fd });
@@ -65,6 +65,6 @@ it.runIf(existsSync('/dev/full'))('goes on where nothing can be written', async 
   expect(() => {
     for (const entry of entries) log.info(entry, 'x'.repeat(50_000));
   }).not.toThrow();
-  // An error of the stream comes later; one that nobody hears would end the process.
+  // Stream errors are emitted asynchronously, and an unhandled one would terminate the process.
   await new Promise((resolve) => setTimeout(resolve, 50));
 });

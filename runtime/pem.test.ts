@@ -35,35 +35,35 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const pem = (text: string) => ({ called: 'it', text });
 
-describe('certificates that somebody else keeps', () => {
-  it('are good as a pair, within their time', () => {
+describe('externally managed certificates', () => {
+  it('must be a matching pair within the validity period', () => {
     expect(checkPair(pem(client.cert), pem(client.key), now).subject).toContain('CN=c');
     expect(() => checkPair(pem(client.cert), pem(client.key), later)).toThrow(
-      /it has expired on .*a new one/,
+      /it expired on .*renew it/,
     );
-    expect(() => checkPair(pem(client.cert), pem(client.key), new Date(0))).toThrow(/valid from .* on only/);
-    expect(() => checkPair(pem(client.cert), pem(other.key), now)).toThrow(/does not belong to/);
-    expect(() => checkPair(pem('x'), pem(client.key), now)).toThrow('it is no certificate in PEM');
-    expect(() => checkPair(pem(client.cert), pem('x'), now)).toThrow('it is no private key in PEM');
-    expect(() => readPem(join(folder, 'nowhere'), 'it')).toThrow(/cannot be read: there is no such file/);
+    expect(() => checkPair(pem(client.cert), pem(client.key), new Date(0))).toThrow(/is not valid before .*: replace it/);
+    expect(() => checkPair(pem(client.cert), pem(other.key), now)).toThrow(/does not match/);
+    expect(() => checkPair(pem('x'), pem(client.key), now)).toThrow('it is not a PEM certificate');
+    expect(() => checkPair(pem(client.cert), pem('x'), now)).toThrow('it is not an unencrypted PEM private key');
+    expect(() => readPem(join(folder, 'nowhere'), 'it')).toThrow(/cannot read it: no such file/);
   });
 
-  it('of authorities may have expired, but not all', async () => {
+  it('in a CA bundle may be expired as long as one is valid', async () => {
     const next = await makeAuthority('next', validFor(later, DAY_MS));
     expect(() => {
       checkAuthorities(pem(authority.cert + next.cert), later);
     }).not.toThrow();
     expect(() => {
       checkAuthorities(pem(authority.cert), later);
-    }).toThrow('has expired');
+    }).toThrow('expired on');
     expect(() => {
       checkAuthorities(pem('junk'), now);
-    }).toThrow('no certificate in PEM');
+    }).toThrow('not a PEM certificate');
   });
 });
 
-describe('the configuration of Temporal', () => {
-  it('is that of the variables, with defaults', () => {
+describe('the Temporal configuration', () => {
+  it('comes from environment variables, with defaults', () => {
     expect(readTemporalConfig({}, now)).toMatchObject({ address: 'localhost:7233', namespace: 'default' });
     const read = readTemporalConfig({ ...env, TEMPORAL_NAMESPACE: 'dr' }, now);
     expect(read).toMatchObject({ address: 'temporal:7233', namespace: 'dr' });
@@ -72,26 +72,26 @@ describe('the configuration of Temporal', () => {
 
   it.each([
     [
-      'a CA that is not there',
+      'a missing CA file',
       { TEMPORAL_TLS_SERVER_CA_CERT_PATH: '/nowhere' },
-      /CA of Temporal \(TEMPORAL_TLS_SERVER_CA_CERT_PATH=\/nowhere\) cannot be read: there is no such file; mount it/,
+      /cannot read the Temporal CA certificate \(TEMPORAL_TLS_SERVER_CA_CERT_PATH=\/nowhere\): no such file; mount it/,
     ],
     [
-      'a CA that is none',
+      'an invalid CA file',
       { TEMPORAL_TLS_SERVER_CA_CERT_PATH: 'junk' },
-      /CA of Temporal .* is no certificate in PEM/,
+      /Temporal CA certificate .* is not a PEM certificate/,
     ],
     [
       'the key of another certificate',
       { TEMPORAL_TLS_CLIENT_KEY_PATH: 'other' },
-      /client certificate for Temporal .*CLIENT_CERT_PATH=.* does not belong to the client key for Temporal .*CLIENT_KEY_PATH=.*: put/,
+      /Temporal client certificate .*CLIENT_CERT_PATH=.* does not match the Temporal client key .*CLIENT_KEY_PATH=.*: provide/,
     ],
     [
       'no key',
       { TEMPORAL_TLS_CLIENT_KEY_PATH: '' },
-      /client certificate for Temporal \(TEMPORAL_TLS_CLIENT_CERT_…\) is given without the client key.*set TEMPORAL_TLS_CLIENT_KEY_PATH too/,
+      /Temporal client certificate \(TEMPORAL_TLS_CLIENT_CERT_…\) is set without the Temporal client key.*set TEMPORAL_TLS_CLIENT_KEY_PATH too/,
     ],
-  ])('with %s is refused in one sentence', (_, change, message) => {
+  ])('with %s is rejected with a one-sentence error', (_, change, message) => {
     const wrong = Object.fromEntries(
       Object.entries({ ...env, ...change })
         .filter(([, value]) => value !== '')
@@ -100,7 +100,7 @@ describe('the configuration of Temporal', () => {
     expect(() => readTemporalConfig(wrong, now)).toThrow(message);
   });
 
-  it('with certificates that have expired is refused', () => {
-    expect(() => readTemporalConfig(env, later)).toThrow(/has expired on 2026-06-03.*put a new one there/);
+  it('with expired certificates is rejected', () => {
+    expect(() => readTemporalConfig(env, later)).toThrow(/expired on 2026-06-03.*renew it/);
   });
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseProcStat, processIdentity } from './process-identity.js';
 
 describe('processIdentity', () => {
-  it('is the same for one process at any time, and differs between processes', async () => {
+  it('is stable for one process and differs between processes', async () => {
     const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
     const first = await processIdentity(child.pid!);
     expect(first).toBeDefined();
@@ -14,7 +14,7 @@ describe('processIdentity', () => {
     expect(await processIdentity(child.pid!)).toBeUndefined();
   });
 
-  it('reads session and start time behind a program name with blanks and parentheses', () => {
+  it('parses the session and start time after a process name with spaces and parentheses', () => {
     const rest = Array.from({ length: 30 }, (_, i) => String(i + 4)).join(' ');
     expect(parseProcStat(`77 (a (b) c) S ${rest}`)).toEqual({
       state: 'S',
@@ -23,7 +23,7 @@ describe('processIdentity', () => {
     });
   });
 
-  it('does not understand what is not a stat line', () => {
+  it('returns undefined for an invalid stat line', () => {
     expect(parseProcStat('nonsense')).toBeUndefined();
   });
 });

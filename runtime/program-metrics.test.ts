@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { createProgramMetrics } from './program-metrics.js';
 import { openSdkMetrics } from './sdk-metrics.js';
 
-describe('what a program tells of itself', () => {
-  it('is whether it is ready, its memory, and its keys once they could be read', async () => {
+describe('process metrics', () => {
+  it('report readiness, the memory limit, and the seal keys once they are loaded', async () => {
     let isReady = false;
     const metrics = createProgramMetrics({ program: 'worker', isReady: () => isReady });
     const line = async (name: string): Promise<string[]> =>
@@ -29,7 +29,7 @@ describe('what a program tells of itself', () => {
     ]);
   });
 
-  it('counts requests by resource, and only so many resources', async () => {
+  it('count requests by resource, with bounded cardinality', async () => {
     const metrics = createProgramMetrics({ program: 'bridge', isReady: () => true });
     for (let n = 0; n < 300; n += 1)
       metrics.onExchange({ verb: 'get', resource: `kind${n}`, code: '200', seconds: 0.01 });
@@ -47,9 +47,9 @@ describe('what a program tells of itself', () => {
   });
 });
 
-it("serves what is its own although the SDK's metrics cannot be read, and says so", async () => {
+it('serves its own metrics and notes the failure when the SDK metrics cannot be read', async () => {
   const sdk = await openSdkMetrics();
   const { text } = await createProgramMetrics({ program: 'worker', isReady: () => true, sdk }).page();
   expect(text).toMatch(/^drover_ready\{program="worker"\} 1$/m);
-  expect(text).toMatch(/^# metrics of Temporal's SDK cannot be read: .+$/m);
+  expect(text).toMatch(/^# cannot read the Temporal SDK metrics: .+$/m);
 });

@@ -8,8 +8,8 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-describe('a ring', () => {
-  it('is read anew by itself', async () => {
+describe('a keyring', () => {
+  it('reloads periodically', async () => {
     vi.useFakeTimers();
     let content = 1;
     ring = await openRing({ read: () => Promise.resolve(content), maxAgeMs: 1000, onFault: fail });
@@ -19,7 +19,7 @@ describe('a ring', () => {
     expect(ring.current()).toBe(2);
   });
 
-  it('is read anew when it is asked for, but not again and again', async () => {
+  it('reloads on demand, with a minimum interval', async () => {
     let now = 0;
     let reads = 0;
     ring = await openRing({
@@ -36,7 +36,7 @@ describe('a ring', () => {
     expect(ring.current()).toBe(2);
   });
 
-  it('keeps what it has when it cannot be read any more, and says so', async () => {
+  it('keeps its keys and reports the error when a reload fails', async () => {
     const faults: unknown[] = [];
     const readings = [Promise.resolve(7), Promise.reject(new Error('gone'))];
     let now = 1;
@@ -55,7 +55,7 @@ describe('a ring', () => {
     expect(ring.knownAt()).toBe(3);
   });
 
-  it('is waited for where it may still come', async () => {
+  it('retries the first read if onWait is set', async () => {
     const waits: unknown[] = [];
     const readings = [Promise.reject(new Error('not yet')), Promise.resolve(7)];
     ring = await openRing({
@@ -67,7 +67,7 @@ describe('a ring', () => {
     expect(waits).toEqual([new Error('not yet')]);
   });
 
-  it('is not opened where it cannot be read at first', async () => {
+  it('fails to open if the first read fails', async () => {
     await expect(openRing({ read: () => Promise.reject(new Error('gone')), onFault: fail })).rejects.toThrow(
       'gone',
     );

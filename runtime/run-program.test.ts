@@ -15,7 +15,7 @@ const options = group('All', {
 const program: Program<typeof options> = { name: 'program', summary: 'Does it.', options };
 type Context = ProgramContext<{ 'log-level': string; places: number; old: number }>;
 
-/** Runs the program in a process that is not one. */
+/** Runs the entry point with a fake `process` object. */
 function start(
   argv: string[],
   run: (context: Context) => Promise<void> = () => Promise.resolve(),
@@ -41,7 +41,7 @@ function start(
   return { process, ended, written };
 }
 
-it('answers --help, and ends with code 2 and all that is wrong', async () => {
+it('prints help for --help, and exits with code 2 and lists every invalid option', async () => {
   const help = start(['--help']);
   expect(await help.ended).toBe('answered');
   expect(help.written.out).toContain('--places <number>');
@@ -50,7 +50,7 @@ it('answers --help, and ends with code 2 and all that is wrong', async () => {
   expect(wrong.written.err).toMatch(/^--log-level="loud".*\n--places="none".*\ntry --help\n$/);
 });
 
-it('names what is wrong with the variables about traces', async () => {
+it('reports invalid tracing variables', async () => {
   const env = { OTEL_EXPORTER_OTLP_ENDPOINT: 'collector' };
   const { ended, written } = start([], () => Promise.reject(new Error('never')), env);
   expect(await ended).toBe(2);
@@ -59,22 +59,22 @@ it('names what is wrong with the variables about traces', async () => {
   );
 });
 
-it('runs with its options, warns of those that go, and ends with code 0', async () => {
+it('runs with its options, warns about deprecated ones, and exits with code 0', async () => {
   const { ended, written } = start(['--places=3', '--old=2'], ({ config, log }) => {
     log.info(config);
     return Promise.resolve();
   });
   expect(await ended).toBe(0);
-  expect(written.log).toMatch(/"level":40,.*--old goes with the next release.*\n.*"places":3/);
+  expect(written.log).toMatch(/"level":40,.*--old is deprecated and will be removed in the next release.*\n.*"places":3/);
 });
 
-it('ends with code 1 and says why when it cannot go on', async () => {
+it('exits with code 1 and logs the cause of a fatal error', async () => {
   const { ended, written } = start([], () => Promise.reject(new Error('no cluster')));
   expect(await ended).toBe(1);
-  expect(written.log).toContain('test cannot go on: no cluster');
+  expect(written.log).toContain('test cannot continue: no cluster');
 });
 
-it('ends at once on a signal until there is something to stop, then when that has stopped', async () => {
+it('exits immediately on a signal during startup, and after a graceful stop once running', async () => {
   const early = start([], () => new Promise(() => undefined));
   early.process.emit('SIGTERM');
   expect(await early.ended).toBe(0);
@@ -83,7 +83,7 @@ it('ends at once on a signal until there is something to stop, then when that ha
     await stopped();
     stops += 1;
   });
-  // It has to have come to where it waits for that.
+  // Let the callback reach `stopped()` before the signal is sent.
   await new Promise((resolve) => setImmediate(resolve));
   late.process.emit('SIGINT');
   expect(await late.ended).toBe(0);

@@ -3,7 +3,7 @@ import { readUnsealedUntil } from './unsealed-until.js';
 
 const now = new Date('2026-11-29T10:00:00Z');
 
-it('[F17] runs without seals go on until a moment that is at most 24 hours ahead', () => {
+it('accepts a deadline for unsealed runs that is at most 24 hours ahead', () => {
   const day = new Date('2026-11-30T10:00:00Z');
   expect(readUnsealedUntil('2026-11-30T10:00:00Z', now)).toEqual(day);
   expect(readUnsealedUntil('2026-11-30T12:00:00+02:00', now)).toEqual(day);

@@ -34,7 +34,7 @@ test.each(all)('$name has a pinned image', ({ service }) => {
 });
 
 const waiting = all.filter(({ service }) => service.depends_on !== undefined);
-test.each(waiting)('$name waits for what is there, in a way that can come true', ({ service }) => {
+test.each(waiting)('$name depends on existing services, with conditions that can be met', ({ service }) => {
   for (const [name, { condition }] of Object.entries(service.depends_on ?? {})) {
     const needed = services[name];
     expect(needed, name).toBeDefined();
@@ -44,7 +44,7 @@ test.each(waiting)('$name waits for what is there, in a way that can come true',
   }
 });
 
-test.each(all)('$name is looked after, mounts what exists, and listens on loopback only', ({ service }) => {
+test.each(all)('$name has a health check unless it is one-shot, mounts existing sources, and listens only on loopback', ({ service }) => {
   if (!oneShot(service)) expect(service.healthcheck?.test.length).toBeGreaterThan(1);
   for (const mount of service.volumes ?? []) {
     const [source = ''] = mount.split(':');
@@ -54,7 +54,7 @@ test.each(all)('$name is looked after, mounts what exists, and listens on loopba
   for (const port of service.ports ?? []) expect(port).toMatch(/^127\.0\.0\.1:/);
 });
 
-test('bridge and worker understand their variables', () => {
+test('the bridge and the worker accept their environment variables', () => {
   const settings = (name: string): Record<string, string> => services[name]?.environment ?? {};
   const known = new Set(['TEMPORAL_ADDRESS', 'TEMPORAL_NAMESPACE']);
   for (const name of ['bridge', 'worker']) {
@@ -73,14 +73,14 @@ test('bridge and worker understand their variables', () => {
   expect(readOptions(WORKER, [], settings('worker'))).toMatchObject(understood);
 });
 
-test('the programs are where the build leaves them', () => {
+test('the commands point to files that the build produces', () => {
   for (const name of ['bridge', 'worker']) {
     const [program = ''] = services[name]?.command ?? [];
     expect(Object.keys(PROGRAMS).map((file) => `dist/programs/${file}.js`)).toContain(program);
   }
 });
 
-test('the build context of the image leaves out no folder that is compiled', async () => {
+test('the image build context includes every compiled directory', async () => {
   const config = JSON.parse(await readFile(`${root}tsconfig.build.json`, 'utf8')) as { include: string[] };
   const ignored = (await readFile(`${root}deploy/Dockerfile.dockerignore`, 'utf8')).split('\n');
   expect(ignored).not.toContain('*');

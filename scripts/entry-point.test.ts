@@ -8,7 +8,7 @@ it.each([
   ['bin/drover.js', '18.20.4'],
   ['bin/drover.js', '20.18.3'],
   ['bin/prepare.js', '16.20.2'],
-])('%s refuses Node.js %s in one sentence', (script, version) => {
+])('%s rejects Node.js %s with a one-sentence error', (script, version) => {
   const pretend = `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"${version}"})`;
   expect(spawnSync(process.execPath, ['--import', pretend, script], { encoding: 'utf8' })).toMatchObject({
     status: 3,
@@ -16,7 +16,7 @@ it.each([
   });
 });
 
-it('a read-only checkout that needs a build says so, and writes nothing', () => {
+it('a read-only checkout that needs a build reports an error and writes nothing', () => {
   const root = mkdtempSync(join(tmpdir(), 'drover-read-only-'));
   onTestFinished(() => {
     chmodSync(root, 0o700);
@@ -27,7 +27,7 @@ it('a read-only checkout that needs a build says so, and writes nothing', () => 
   mkdirSync(join(root, 'node_modules', 'typescript'), { recursive: true });
   chmodSync(root, 0o555);
   const before = readdirSync(root, { recursive: true });
-  // File modes do not bind root.
+  // File permissions do not apply to root.
   const dropRoot = 'data:text/javascript,if(process.getuid()===0)process.setuid(65534)';
   const args = ['--import', dropRoot, join(root, 'bin/drover.js'), '--version'];
   const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', cwd: root });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { faultsOf, foldersOf, readImports, readTables } from './import-graph.js';
 
-it('finds imports that the tables do not allow, and files that import each other', async () => {
+it('finds forbidden imports and import cycles', async () => {
   const imports = new Map([
     ['api/core/a.ts', ['api/core/b.ts', 'api/plan/c.ts']],
     ['api/core/b.ts', ['api/core/d.ts']],
@@ -15,7 +15,7 @@ it('finds imports that the tables do not allow, and files that import each other
   });
 });
 
-it('has nothing to find in this house', async () => {
+it('finds no violations in this repository', async () => {
   const tables = await readTables(process.cwd());
   const imports = readImports(process.cwd(), foldersOf(tables));
   expect(imports.size).toBeGreaterThan(300);

@@ -1,4 +1,4 @@
-/** The sample manifests keep actions from Drover's own endpoints. */
+/** Checks that the sample manifests block actions from reaching Drover's own endpoints. */
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import ipaddr from 'ipaddr.js';
@@ -28,14 +28,14 @@ async function read(file: string): Promise<Manifest[]> {
   );
 }
 
-test('what a network policy lets actions reach is neither Temporal nor Drover, by block or by namespace [F18]', async () => {
+test('the NetworkPolicy for actions excludes Temporal and Drover, by IP block and by namespace', async () => {
   const policies = await read('programs/network-policy.yaml');
   const peers = policies
     .find(({ metadata }) => metadata.name === 'drover-actions')
     ?.spec.egress?.flatMap(({ to = [] }) => to);
   expect(peers).toHaveLength(2);
   const block = peers?.find(({ ipBlock }) => ipBlock !== undefined)?.ipBlock;
-  // Cloud metadata, a pod, a Service.
+  // The cloud metadata address, a pod IP and Service IPs.
   for (const address of ['169.254.169.254', '10.244.3.7', '10.96.0.10', '10.111.1.1']) {
     const isLeftOut = block?.except?.some((cidr) => ipaddr.parse(address).match(ipaddr.parseCIDR(cidr)));
     expect(isLeftOut, address).toBe(true);
@@ -46,7 +46,7 @@ test('what a network policy lets actions reach is neither Temporal nor Drover, b
   expect(namespaces?.values).toEqual(expect.arrayContaining(['temporal', 'drover-system']));
 });
 
-test("the sample worker knows Temporal's Web UI and the bridge's Service [F18]", async () => {
+test('the sample worker is configured with the Temporal Web UI and the bridge\'s Service', async () => {
   const worker = (await read('programs/worker.yaml')).find(({ kind }) => kind === 'Deployment');
   const env = worker?.spec.template?.spec.containers[0]?.env ?? [];
   const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
@@ -60,7 +60,7 @@ test("the sample worker knows Temporal's Web UI and the bridge's Service [F18]",
   });
 });
 
-test('the sample server starts with the settings that it is given, and only reviews who asks', async () => {
+test('the sample server accepts its settings, and its ClusterRole allows only token and access reviews', async () => {
   const objects = await read('terraform/server.yaml');
   const server = objects.find(({ kind }) => kind === 'Deployment');
   const env = server?.spec.template?.spec.containers[0]?.env ?? [];

@@ -4,7 +4,7 @@ import { buildOf, deploymentOptions } from './build.js';
 
 const { version } = createRequire(import.meta.url)('../package.json') as { version: string };
 
-it('is named after the version and the workflow code, unless it is told its name', () => {
+it('derives the build ID from the version and the workflow code unless one is configured', () => {
   const one = buildOf({ cluster: 'c0ffee00', bundle: 'one', pinsRuns: false });
   expect(one).toEqual({
     deploymentName: 'drover-c0ffee00',
@@ -17,7 +17,7 @@ it('is named after the version and the workflow code, unless it is told its name
   expect(buildOf(told)).toEqual({ deploymentName: 'workers', buildId: 'blue', pinsRuns: true });
 });
 
-it('pins runs only where it is asked to [S6.22]', () => {
+it('pins runs only when configured to [S6.22]', () => {
   const build = buildOf({ cluster: 'c', bundle: '', buildId: 'b', pinsRuns: false });
   const version = { deploymentName: 'drover-c', buildId: 'b' };
   expect(deploymentOptions(build)).toEqual({

@@ -42,7 +42,7 @@ const problems = (argv: string[], env: Record<string, string> = {}): string[] =>
 };
 
 describe('options', () => {
-  it('are flags, then variables, then defaults', () => {
+  it('come from flags, then environment variables, then defaults', () => {
     const env = { DROVER_WAIT: '5s', DROVER_PLACES: '3', OTHER_BUILD: 'x' };
     expect(values(['--wait=90s', '--names', 'x, y,'], env)).toEqual({
       wait: 90,
@@ -58,13 +58,13 @@ describe('options', () => {
     });
   });
 
-  it('that are switches may stand alone', () => {
+  it('that are boolean need no value', () => {
     expect(values(['--open'])).toMatchObject({ open: true });
     expect(values(['--open=false'], { DROVER_OPEN: 'true' })).toMatchObject({ open: false });
     expect(values([], { DROVER_OPEN: '1' })).toMatchObject({ open: true });
   });
 
-  it('are not set by an empty variable, but for lists, which it empties, and paths, where it is a mistake', () => {
+  it('ignore an empty variable, except that it clears a list and is invalid for a path', () => {
     const env = {
       DROVER_WAIT: '',
       DROVER_PLACES: '',
@@ -74,14 +74,14 @@ describe('options', () => {
     };
     expect(values([], env)).toMatchObject({ wait: 30, places: 4, open: false, names: [] });
     expect(problems([], { DROVER_KEYS: '' })).toEqual([
-      'DROVER_KEYS="" (or --keys): expected a path; leave it out for none',
+      'DROVER_KEYS="" (or --keys): expected a path; omit the option if there is none',
     ]);
   });
 
-  it('are all named when they are wrong, with the value and what is allowed', () => {
+  it('that are invalid are all reported, with the given and the expected value', () => {
     expect(problems(['--wait=soon', '--mode=fast'], { DROVER_PLACES: '11', DROVER_NAMES: 'a,B' })).toEqual([
       '--wait="soon" (or DROVER_WAIT): expected a duration such as 30s',
-      'DROVER_PLACES="11" (or --places): expected a whole number from 1 to 10',
+      'DROVER_PLACES="11" (or --places): expected an integer from 1 to 10',
       '--mode="fast" (or DROVER_MODE): expected one of Fast, Slow',
       'DROVER_NAMES="a,B" (or --names): "B": expected a name',
     ]);
@@ -89,7 +89,7 @@ describe('options', () => {
     expect(problems(['--open', '--places=6'])).toEqual(['--open needs at most 5 --places']);
   });
 
-  it('that do not exist are told, with the nearest one', () => {
+  it('that are unknown are reported with a suggestion', () => {
     expect(problems(['--webhook-prot=9443'])).toEqual([
       "unknown option '--webhook-prot' (Did you mean --webhook-port?)",
     ]);
@@ -97,7 +97,7 @@ describe('options', () => {
     expect(problems(['--wait'])[0]).toMatch(/argument missing/);
   });
 
-  it('that go or are for tests are taken, and not told; the former with a warning', () => {
+  it('that are deprecated or test-only are accepted but hidden from help, and deprecated ones cause a warning', () => {
     expect(read(['--old=5', '--inner=6'])).toMatchObject({
       kind: 'values',
       values: { old: 5, inner: 6 },
@@ -109,11 +109,11 @@ describe('options', () => {
     expect(shown).toMatch(/Pace:\n +--wait <duration> +how long to wait \(default: 30s\)/);
     expect(shown).toMatch(/Doors:\n/);
     expect(shown).toMatch(/--open \[true\|false\] +open \(default: false\)/);
-    expect(shown).toMatch(/variable: DROVER_BUILD, OTHER_BUILD/);
+    expect(shown).toMatch(/env: DROVER_BUILD, OTHER_BUILD/);
     expect(shown).not.toMatch(/--old|--inner/);
   });
 
-  it('are not what Kubernetes tells of a Service, and a misspelt variable is warned of', () => {
+  it('ignore Kubernetes Service link variables and warn about a misspelled variable', () => {
     const env = {
       DROVER_WEBHOOK_PORT: 'tcp://10.96.0.7:443',
       DROVER_WEBHOOK_PORT_443_TCP_ADDR: '10.96.0.7',

@@ -50,55 +50,55 @@ const explain = (
   options: Parameters<typeof explainUnreachable>[0]['connectionOptions'] = {},
 ) => explainUnreachable({ address, connectionOptions: options }, 1_000);
 
-describe('a Temporal that cannot be reached', () => {
-  it('is explained: nobody there, nobody of that name, nobody that answers', async () => {
+describe('explainUnreachable', () => {
+  it('explains a refused connection, an unknown host name and a timeout', async () => {
     const address = await serve(createTcp());
     close();
-    expect(await explain(address)).toMatch(/nobody listens at localhost:.*check TEMPORAL_ADDRESS/);
-    expect(await explain('no-such-name.invalid:7233')).toMatch(/the name in .* is not known here/);
+    expect(await explain(address)).toMatch(/connection to localhost:.* refused: check TEMPORAL_ADDRESS/);
+    expect(await explain('no-such-name.invalid:7233')).toMatch(/cannot resolve the host name in .*: check/);
     expect(await explain(await serve(createTcp()))).toMatch(
-      /nobody answers at .* within 1 s.*NetworkPolicies/,
+      /no response from .* within 1 s.*NetworkPolicies/,
     );
   });
 
-  it('is explained: TLS on one side alone, or another server', async () => {
+  it('explains a TLS mismatch and a server that is not Temporal', async () => {
     const { cert, key } = server;
-    expect(await explain(await secure({ cert, key }))).toMatch(/speaks TLS.*set TEMPORAL_TLS=true/);
-    expect(await explain(await serve(createServer()))).toMatch(/no Temporal frontend/);
+    expect(await explain(await secure({ cert, key }))).toMatch(/requires TLS.*set TEMPORAL_TLS=true/);
+    expect(await explain(await serve(createServer()))).toMatch(/not a Temporal frontend/);
     expect(await explain(await serve(createHttp2()), { tls: tls(authority) })).toMatch(
-      /does not speak TLS: take TEMPORAL_TLS/,
+      /does not use TLS: unset TEMPORAL_TLS/,
     );
   });
 
-  it('is explained: certificates of the server', async () => {
+  it('explains server certificate errors', async () => {
     const { cert, key } = server;
     const address = await secure({ cert, key });
     expect(await explain(address, { tls: tls(stranger) })).toMatch(
-      /signed by no authority that is trusted here: set TEMPORAL_TLS_SERVER_CA_CERT_PATH/,
+      /signed by an untrusted CA: set TEMPORAL_TLS_SERVER_CA_CERT_PATH/,
     );
     expect(await explain(address, { tls: { ...tls(authority), serverNameOverride: 'else' } })).toMatch(
-      /not for "else": set TEMPORAL_TLS_SERVER_NAME/,
+      /not valid for "else": set TEMPORAL_TLS_SERVER_NAME/,
     );
     expect(
       await explain(await secure({ cert: expired.cert, key: expired.key }), { tls: tls(authority) }),
-    ).toMatch(/certificate of the server has expired: renew it/);
+    ).toMatch(/server certificate has expired: renew it/);
   });
 
   it.each(['TLSv1.2', 'TLSv1.3'] as const)(
-    'is explained: certificates of the client, by %s',
+    'explains client certificate errors with %s',
     async (maxVersion) => {
       const { cert, key } = server;
       const address = await secure({ cert, key, ca: authority.cert, requestCert: true, maxVersion });
       expect(await explain(address, { tls: tls(authority) })).toMatch(
-        /wants a client certificate: set TEMPORAL_TLS_CLIENT_CERT_PATH/,
+        /requires a client certificate: set TEMPORAL_TLS_CLIENT_CERT_PATH/,
       );
       expect(await explain(address, { tls: tls(authority, client) })).toMatch(
-        /does not accept the client certificate/,
+        /rejected the client certificate/,
       );
     },
   );
 
-  it('is not explained where a server of HTTP/2 answers', async () => {
+  it('returns undefined when an HTTP/2 server responds', async () => {
     const { cert, key } = server;
     expect(await explain(await serve(createHttp2()))).toBeUndefined();
     expect(await explain(await secure({ cert, key }), { tls: tls(authority) })).toBeUndefined();

@@ -73,7 +73,7 @@ const valueOf = (span: Span | undefined, key: string): unknown => {
   return value?.stringValue ?? value?.intValue;
 };
 
-it('sends spans, each below the one that it was made in, as protobuf unless told otherwise', async () => {
+it('exports spans as protobuf by default', async () => {
   const tracing = await open();
   await tracing.inSpan({ name: 'span-of-the-test' }, () => Promise.resolve());
   await tracing.close();
@@ -82,7 +82,7 @@ it('sends spans, each below the one that it was made in, as protobuf unless told
   expect(sent[0]?.body).toContain('drover-test');
 });
 
-it('knows where it is, across whatever is awaited, and goes on from what it is told', async () => {
+it('propagates the context across awaits and continues a given parent trace', async () => {
   const tracing = await open(JSON_PROTOCOL);
   const parent = { traceparent: '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01' };
   expect(tracing.current()).toBeUndefined();
@@ -103,7 +103,7 @@ it('knows where it is, across whatever is awaited, and goes on from what it is t
   expect(found.get('other')?.traceId).not.toBe(found.get('outer')?.traceId);
 });
 
-it('tells a failure by a word, cuts what is long, and leaves out what came to nothing', async () => {
+it('records only the type of an error, truncates long attributes, and omits dropped spans', async () => {
   const tracing = await open(JSON_PROTOCOL);
   const failing = tracing.inSpan({ name: 'thrown' }, () =>
     Promise.reject(Object.assign(new Error('a secret'), { type: 'Unreachable' })),
@@ -122,7 +122,7 @@ it('tells a failure by a word, cuts what is long, and leaves out what came to no
   expect(sent.map(({ body }) => body).join()).not.toContain('a secret');
 });
 
-it('makes spans of what was known by its id before, where the trace is recorded', async () => {
+it('records a span with a preassigned ID only if the trace is sampled', async () => {
   const tracing = await open(JSON_PROTOCOL);
   const whole = { kind: 'server', attributes: {}, startedAt: 1000, endedAt: 2000 } as const;
   const trace = '0af7651916cd43dd8448eb211c80319c';
@@ -139,7 +139,7 @@ it('makes spans of what was known by its id before, where the trace is recorded'
   ]);
 });
 
-it('shows requests by method, host and status, and lets them carry the trace', async () => {
+it('traces requests with method, host and status, and injects the trace header', async () => {
   const tracing = await open(JSON_PROTOCOL);
   const trace = traceRequests(tracing);
   const request = { method: 'POST', server: 'https://example.com' };
@@ -161,7 +161,7 @@ it('shows requests by method, host and status, and lets them carry the trace', a
   ).toEqual(['POST', 'example.com', 443, 503, '503']);
 });
 
-it('says, once, when spans cannot be sent', async () => {
+it('reports an export failure only once', async () => {
   answers = 400;
   const tracing = await open(JSON_PROTOCOL);
   for (const name of ['a', 'b']) {

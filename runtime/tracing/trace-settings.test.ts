@@ -3,7 +3,7 @@ import { readTraceSettings } from './trace-settings.js';
 
 const ENDPOINT = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318' };
 
-it('leaves traces off unless somebody names where they go', () => {
+it('disables tracing unless a destination is configured', () => {
   for (const env of [
     {},
     { OTEL_EXPORTER_OTLP_ENDPOINT: '' },
@@ -15,7 +15,7 @@ it('leaves traces off unless somebody names where they go', () => {
   }
 });
 
-it('takes what is said of traces before what is said of all signals', () => {
+it('prefers trace-specific variables over the general OTLP variables', () => {
   expect(readTraceSettings(ENDPOINT)).toEqual({ kind: 'on', protocol: 'http/protobuf' });
   expect(readTraceSettings({ OTEL_TRACES_EXPORTER: 'otlp' })).toEqual({
     kind: 'on',
@@ -33,7 +33,7 @@ it('takes what is said of traces before what is said of all signals', () => {
   ).toEqual({ kind: 'on', protocol: 'http/json' });
 });
 
-it('names all that is wrong, with the value and what is allowed', () => {
+it('reports every invalid variable, with the given and the expected value', () => {
   expect(
     readTraceSettings({
       OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4317',

@@ -1,4 +1,4 @@
-/** The chart says of settings and resources what the programs and their manifests say. */
+/** Checks that the chart's settings and resources match the components' options and manifests. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
@@ -31,7 +31,7 @@ const at = (...path: string[]): Schema =>
   path.reduce<Schema>((node, name) => resolved(resolved(node).properties?.[name] ?? {}), schema);
 const settingsOf = (program: string): Record<string, Schema> => at(program, 'settings').properties ?? {};
 
-/** Options that other values of the chart decide, or that mean nothing in a pod. */
+/** Options that are set by other chart values or do not apply in a pod. */
 const ELSEWHERE =
   /^(kubeconfig|namespace|health-|metrics-|profile-|log-level|encryption-keys|seal-ring|accept-unsealed-until|webhook-|codec-|egress-(allow|deny|never)$|temporal-ui|shutdown-grace-seconds|site$|deployment-name)/;
 const programs: Record<string, OptionTable> = { bridge: BRIDGE.options, worker: WORKER.options };
@@ -42,18 +42,18 @@ const optionsOf = (program: string): [string, OptionTable[string]][] =>
 const REPLACEABLE = /^(maxUnavailable|requests|limits|dev)$/;
 
 describe.each(Object.keys(programs))('settings of the %s', (program) => {
-  it('are its options, but for those that other values decide', () => {
+  it('match its options, except those that other values set', () => {
     const names = optionsOf(program).map(([name]) => name);
     expect(names.length).toBeGreaterThan(5);
     expect(Object.keys(settingsOf(program)).sort()).toEqual(names.sort());
   });
 
-  it('are given to it by a variable of their name', () => {
+  it('are passed as environment variables with matching names', () => {
     for (const [name, option] of optionsOf(program))
       expect(variablesOf(name, option)).toContain(`DROVER_${name.toUpperCase().replaceAll('-', '_')}`);
   });
 
-  it('take what it takes: words of its lists, switches, numbers within its bounds', () => {
+  it('accept the same enums, booleans and number ranges as its options', () => {
     for (const [name, option] of optionsOf(program)) {
       const { type, enum: words, minimum = 0, maximum } = resolved(settingsOf(program)[name] ?? {});
       const takes = (value: unknown): boolean => 'value' in option.read(String(value));
@@ -68,7 +68,7 @@ describe.each(Object.keys(programs))('settings of the %s', (program) => {
     }
   });
 
-  it('that are durations are checked as durations, and no others', () => {
+  it('are validated as durations if and only if they are durations', () => {
     const [, list = ''] =
       /define "drover.settings.forms" -\}\}\n([^]*?)\{\{- end/.exec(
         read('deploy/chart/templates/_forms.tpl'),
@@ -84,7 +84,7 @@ describe.each(Object.keys(programs))('settings of the %s', (program) => {
 });
 
 describe('values', () => {
-  it('are all in the schema, explained, and nothing else may be given', () => {
+  it('are all described in the schema, which allows no others', () => {
     const problems: string[] = [];
     const look = (node: Schema, path: string): void => {
       const { type, properties, items, additionalProperties } = resolved(node);
@@ -105,7 +105,7 @@ describe('values', () => {
     expect(['global', ...given].sort()).toEqual(Object.keys(schema.properties ?? {}).sort());
   });
 
-  it('ask for the resources that were measured, as deploy/programs does', () => {
+  it('request the same measured resources as deploy/programs', () => {
     const values = parse(read('deploy/chart/values.yaml'), { merge: true }) as Record<
       string,
       { resources: object }
@@ -119,7 +119,7 @@ describe('values', () => {
     }
   });
 
-  it('that have a default cannot be taken away: templates count on them', () => {
+  it('that have a default are required, because the templates rely on them', () => {
     const values = parse(read('deploy/chart/values.yaml'), { merge: true }) as Record<string, unknown>;
     const missing: string[] = [];
     const look = (node: Schema, value: unknown, path: string): void => {
@@ -134,13 +134,13 @@ describe('values', () => {
     expect(missing).toEqual([]);
   });
 
-  it('name the Temporal version that the tests run as the development server', () => {
+  it('use the tested Temporal version for the development server', () => {
     expect(parse(read('deploy/chart/values.yaml'))).toMatchObject({
       temporal: { dev: { enabled: false, image: `temporalio/temporal:${versions.temporal}` } },
     });
   });
 
-  it('of the chart are of the release of the package', () => {
+  it('in Chart.yaml match the package version', () => {
     const { version } = JSON.parse(read('package.json')) as { version: string };
     expect(parse(read('deploy/chart/Chart.yaml'))).toMatchObject({ version, appVersion: version });
   });

@@ -7,7 +7,7 @@ interface Report {
   message: string;
 }
 
-/** As the linter calls a rule: with the file and, for each node, the function of its type. */
+/** A rule as the linter calls it: created per file, with a visitor for each node type. */
 interface Rule {
   create: (context: {
     filename: string;
@@ -36,7 +36,7 @@ function judge(
   return found;
 }
 
-it('refuses an import that the tables of rooms do not allow, in any form', () => {
+it('rejects every form of import that the boundary tables do not allow', () => {
   const message = 'kube/ may import only kube/, api/core.';
   for (const type of [
     'ImportDeclaration',
@@ -79,7 +79,7 @@ it('lets workflow code import only what runs in the sandbox, types included', ()
   expect(judge('specifiers', 'workflows/plan/a.test.ts', 'vitest')).toEqual([]);
 });
 
-it('keeps out of the start of the command line what a command does', () => {
+it('keeps command implementations out of the CLI\'s static imports', () => {
   const file = 'client/cli/core/commands/get.ts';
   expect(judge('specifiers', file, '../work/get.js')).toEqual([
     'Import the implementation from work/ inside the action. A static import slows every CLI invocation.',

@@ -2,10 +2,10 @@ import { createHash, createPublicKey, generateKeyPairSync, verify } from 'node:c
 import { describe, expect, it } from 'vitest';
 import { openSigningKey, throwawayKey } from './minisign.js';
 
-/** Raw Ed25519 keys as node:crypto takes them. */
+/** The DER prefix that turns a raw Ed25519 public key into the SPKI form that node:crypto accepts. */
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');
 
-/** Checks a signature as the format is specified (https://jedisct1.github.io/minisign/#signature-format). */
+/** Verifies a signature according to the specification (https://jedisct1.github.io/minisign/#signature-format). */
 function isValid(publicKey: string, content: Buffer, signature: string): boolean {
   const raw = Buffer.from(publicKey, 'base64');
   const key = createPublicKey({
@@ -33,17 +33,17 @@ function isValid(publicKey: string, content: Buffer, signature: string): boolean
 describe('a signature', () => {
   const content = Buffer.from('what is released');
 
-  it('is of the content and of its comment, by this key', () => {
+  it('covers the content and the comment, and verifies only with its own key', () => {
     const key = throwawayKey();
     const signature = key.sign(content, 'drover 1.2.3');
     expect(isValid(key.publicKey, content, signature)).toBe(true);
     expect(isValid(key.publicKey, Buffer.from('something else'), signature)).toBe(false);
     expect(isValid(key.publicKey, content, signature.replace('1.2.3', '1.2.4'))).toBe(false);
     expect(isValid(throwawayKey().publicKey, content, signature)).toBe(false);
-    expect(() => key.sign(content, 'two\nlines')).toThrow('one line');
+    expect(() => key.sign(content, 'two\nlines')).toThrow('single line');
   });
 
-  it('is of the same key for the same private key, and of no other kind of key', () => {
+  it('derives a stable public key from the private key, which must be Ed25519', () => {
     const { privateKey } = generateKeyPairSync('ed25519', {
       privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
       publicKeyEncoding: { type: 'spki', format: 'pem' },

@@ -24,36 +24,36 @@ const ready: TreeState = {
   uncommitted: [],
 };
 
-describe('a tree', () => {
-  it('is ready when all agree', () => {
+describe('a working tree', () => {
+  it('is ready for release when all versions match', () => {
     expect(problemsOf(ready)).toEqual([]);
   });
 
   it.each<[string, Partial<TreeState>, string]>([
-    ['a version of no known form', { version: '1.2' }, 'version 1.2 is none of semver.org'],
-    ['build metadata', { version: '1.2.3+4' }, 'version 1.2.3+4 is none'],
-    ['leading zeros', { version: '01.2.3' }, 'version 01.2.3 is none'],
+    ['a malformed version', { version: '1.2' }, 'version 1.2 is not a semantic version'],
+    ['build metadata', { version: '1.2.3+4' }, 'version 1.2.3+4 is not a semantic version'],
+    ['leading zeros', { version: '01.2.3' }, 'version 01.2.3 is not a semantic version'],
     [
-      'another version elsewhere',
+      'a different version in another file',
       { stated: { 'Chart.yaml': '1.2.2' } },
-      'Chart.yaml: 1.2.2, and package.json',
+      'Chart.yaml: 1.2.2, but package.json',
     ],
-    ['none elsewhere', { stated: { 'Chart.yaml': undefined } }, 'Chart.yaml: nothing'],
-    ['another tag', { tag: 'v1.2.4' }, 'it has to be v1.2.3'],
+    ['no version in another file', { stated: { 'Chart.yaml': undefined } }, 'Chart.yaml: nothing'],
+    ['a mismatched tag', { tag: 'v1.2.4' }, 'the tag must be v1.2.3'],
     [
-      'a changelog of another release',
+      'a changelog for another release',
       { changelog: '## 1.2.2 (2026-01-01)\n' },
-      'newest section is of 1.2.2',
+      'newest section is for 1.2.2',
     ],
-    ['an empty changelog', { changelog: '' }, 'newest section is of no release'],
-    ['no date', { changelog: '## 1.2.3 (not released)\n' }, 'has no date but "not released"'],
+    ['an empty changelog', { changelog: '' }, 'newest section is for no release'],
+    ['no date', { changelog: '## 1.2.3 (not released)\n' }, 'has "not released" instead of a date'],
     ['no histories', { histories: ['1.2.2'] }, 'test/compat/releases/1.2.3: not recorded'],
     ['uncommitted files', { uncommitted: ['a.ts'] }, 'not committed: a.ts'],
-  ])('with %s is not', (_, change, problem) => {
+  ])('with %s is not ready', (_, change, problem) => {
     expect(problemsOf({ ...ready, ...change }).join('\n')).toContain(problem);
   });
 
-  it('of a candidate needs no date yet', () => {
+  it('for a release candidate needs no date', () => {
     const version = '1.2.3-rc.1';
     const candidate = { ...ready, version, tag: `v${version}`, stated: { 'Chart.yaml': version } };
     expect(problemsOf({ ...candidate, changelog: '## 1.2.3 (not released)\n' })).toEqual([]);
@@ -61,7 +61,7 @@ describe('a tree', () => {
 });
 
 describe('notes', () => {
-  it('are those of the release, with all of its headings', () => {
+  it('are the changelog section of the release, including its subheadings', () => {
     expect(notesOf(CHANGELOG, '1.2.3')).toBe('New things.\n\n### Of the chart\n\nMore.');
     expect(notesOf(CHANGELOG, '1.2.2-rc.4')).toBe('Old things.');
     expect(notesOf(CHANGELOG, '9.9.9')).toBe('');
