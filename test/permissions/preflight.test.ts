@@ -1,4 +1,7 @@
-/** A plan tried by server-side dry run, as a real service account with real rights, and nothing of it is left behind. */
+/**
+ * Preflight checks a plan with server-side dry runs, as a real service account with real permissions, and leaves
+ * nothing behind.
+ */
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -73,7 +76,7 @@ const job = (image: unknown): Action => ({
   },
 });
 
-/** All there is in the namespace, with its versions. */
+/** Lists the objects in the namespace with their UIDs and resource versions. */
 async function everything(): Promise<string[]> {
   const kinds = [
     ['v1', 'ConfigMap'],
@@ -125,7 +128,7 @@ const actions: Action[] = [
   { name: 'call', type: 'HTTP', http: { url: 'https://example.org/switch' } },
 ];
 
-it('says of every action how it would go, and leaves everything as it was [S3.48] [S3.59]', async () => {
+it('predicts the outcome of every action and changes nothing [S3.48] [S3.59]', async () => {
   await stack.simplePlan('all', actions, {
     workflow: {
       parameters: [
@@ -159,7 +162,7 @@ it('says of every action how it would go, and leaves everything as it was [S3.48
     elsewhere: expect.stringMatching(/^problem Forbidden: .*in the namespace "kube-system"/),
     invalid: expect.stringMatching(/^problem Invalid: .*data\[no\/slash\]/),
     'unknown-kind': expect.stringMatching(/^problem KindNotFound: .*Widget/),
-    // Shows item 9 too: of pods that cannot be listed nobody can tell whether they have stopped.
+    // Without permission to list pods, Drover cannot confirm that they have stopped.
     job: expect.stringMatching(
       new RegExp(
         `^warning Warning: .*:acts may not list pods in namespace ${ns}: .*StopUnconfirmed.* \\| ok Accepted: Job ${ns}/.* would be created$`,
@@ -175,7 +178,7 @@ it('says of every action how it would go, and leaves everything as it was [S3.48
   expect(await everything()).toEqual(before);
 });
 
-it('shows what would be written without its secrets, for files that are not in the cluster yet [S3.59]', async () => {
+it('renders the manifests with secrets redacted, for files that are not applied yet [S3.59]', async () => {
   const dr = (kind: string, spec: object): string =>
     JSON.stringify({ apiVersion: API_VERSION, kind, metadata: { name: 'filed' }, spec });
   await writeFile(
@@ -204,19 +207,19 @@ it('shows what would be written without its secrets, for files that are not in t
   expect(code).toBe(1);
 });
 
-it('stops a run that asks for it before anything is created [S3.59]', async () => {
+it('stops run --preflight before anything is created [S3.59]', async () => {
   const before = await everything();
   const { code, err } = await drover('run', 'all', '-p', 'given=1', '--preflight', '--yes');
-  expect(err).toContain('would fail as things are; nothing was started');
+  expect(err).toContain('failed the preflight check; nothing was started');
   expect(code).toBe(1);
   expect(await everything()).toEqual(before);
 });
 
-it('names an account that is not there', async () => {
+it('reports a missing service account', async () => {
   await stack.simplePlan('ghost', [resource('c', 'Create', configMap('g'))], {
     plan: { serviceAccountName: 'ghost' },
   });
   const { code, err } = await drover('preflight', 'ghost');
-  expect(err).toContain(`ServiceAccount "ghost", which the plan names, does not exist`);
+  expect(err).toContain(`ServiceAccount "ghost", which the plan specifies, does not exist`);
   expect(code).toBe(1);
 });

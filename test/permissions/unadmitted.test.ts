@@ -1,4 +1,6 @@
-/** A namespace in which admission is switched off: stamps and records in it are what objects claim, and count for nothing. */
+/**
+ * In a namespace where admission is disabled, stamps and approval records are unverified claims, so they are ignored.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { pendingApprovals } from '../../api/plan/actions/approval-answers.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
@@ -36,7 +38,7 @@ const key = (name: string) => ({
 const annotate = (name: string, annotations: object) =>
   stack.kube.patch(key(name), { metadata: { annotations } }, { kind: 'merge' });
 
-it('neither a forged record of an approval nor a plain yes counts, and a Warning Event says so [SEC13]', async () => {
+it('ignores both a forged approval record and a plain approve annotation, and emits a Warning Event [SEC13]', async () => {
   const ask = {
     name: 'ask',
     type: 'Approval' as const,
@@ -81,7 +83,7 @@ it('neither a forged record of an approval nor a plain yes counts, and a Warning
   const now = await stack.get(execution);
   expect(actionAt(now, 0, 0, 0)?.phase).toBe('Running');
 
-  // Whoever claims to be somebody else in a cancel is not believed either; the cancel itself is carried out.
+  // The cancellation takes effect, but the identity that it claims is ignored.
   await annotate('asked', { [ANNOTATIONS.cancelRequestedBy]: CLAIM, [ANNOTATIONS.cancel]: 'true' });
   const ended = await stack.ended(execution);
   expect(ended.status?.phase).toBe('Cancelled');
@@ -89,7 +91,7 @@ it('neither a forged record of an approval nor a plain yes counts, and a Warning
   expect(ended.status?.cancelRequest?.requestedBy).toBeUndefined();
 });
 
-it('a forged requester is passed on to nobody: the plan that is run as a part of the run carries no stamp of it [SEC13]', async () => {
+it('does not pass a forged requester on to a nested execution [SEC13]', async () => {
   await stack.simplePlan('inner', [{ name: 'wait', type: 'Wait', wait: { duration: '10ms' } }]);
   await stack.simplePlan('outer', [{ name: 'sub', type: 'Plan', plan: { name: 'inner' } }]);
   const ended = await stack.ended(await run('outer', 'outer-run', forged));

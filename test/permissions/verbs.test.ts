@@ -1,4 +1,7 @@
-/** Who may execute, revert, cancel, approve and drill: real users and accounts on a real API server, whose RBAC decides. */
+/**
+ * Who may execute, revert, cancel, approve and drill, as decided by a real API server's RBAC for real users and
+ * accounts.
+ */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -99,13 +102,13 @@ async function plan(actions: Action[], serviceAccountName = 'acts'): Promise<str
 }
 
 describe('a plan', () => {
-  it('is executed and reverted by those who have the verb and may use its account [SEC2] [S5.58]', async () => {
+  it('can be executed and reverted by users who have the verb and may use its account [SEC2] [S5.58]', async () => {
     const name = await plan([pause('10ms')]);
     await expect(create('writer', name)).rejects.toThrow(
       `user "writer" may not execute plan "${stack.namespace}/${name}"; an administrator can grant the verb "execute" on drplans.${GROUP}/${name}`,
     );
     await expect(create('stranger', name)).rejects.toThrow(
-      `user "stranger" may not use service account "${stack.namespace}/acts", which plan "${name}" acts as`,
+      `user "stranger" may not use service account "${stack.namespace}/acts", which plan "${name}" runs as`,
     );
     await expect(create('viewer', name)).rejects.toThrow('is forbidden');
     const run = await create('runner', name);
@@ -120,12 +123,12 @@ describe('a plan', () => {
     expect((await stack.ended(await create('runner', name, undo))).status?.phase).not.toBe('Failed');
   });
 
-  it('is run without further grants by whoever has the ClusterRole edit in the namespace', async () => {
+  it('can be run without further grants by a user with the edit ClusterRole in the namespace', async () => {
     const name = await plan([pause('10ms')]);
     expect((await stack.ended(await create('editor', name))).status?.phase).toBe('Succeeded');
   });
 
-  it('is drilled by those who may drill, and executed in earnest by others [S5.58]', async () => {
+  it('requires separate verbs for a drill and for a real execution [S5.58]', async () => {
     const name = await plan([pause('10ms')]);
     await expect(create('driller', name)).rejects.toThrow('may not execute');
     await expect(create('runner', name, { runMode: 'Drill' })).rejects.toThrow('may not drill');
@@ -135,7 +138,7 @@ describe('a plan', () => {
     expect((await stack.ended(await create('driller', name, undo))).status?.phase).not.toBe('Failed');
   });
 
-  it('acts only as an account that its author may use [SEC2] [S5.58]', async () => {
+  it('can specify only an account that its author may use [SEC2] [S5.58]', async () => {
     const spec = { stages: [{ name: 's', workflows: [{ workflowRef: { name: 'none' } }] }] };
     const write = (name: string, serviceAccountName: string) =>
       as('author').create({
@@ -153,7 +156,7 @@ describe('a plan', () => {
     );
   });
 
-  it.each(['', ' ', 'a b', 'a:b', 'A'])('is refused with an account called %j [SEC1]', async (name) => {
+  it.each(['', ' ', 'a b', 'a:b', 'A'])('is rejected with an account named %j [SEC1]', async (name) => {
     await expect(plan([pause('10ms')], name)).rejects.toThrow('spec.serviceAccountName');
   });
 });
@@ -163,7 +166,7 @@ describe('a plan that runs another', () => {
     plan([{ name: 'inner', type: 'Plan', plan: { name: inner }, ...more }]);
   const actionOf = (execution: DRPlanExecution) => actionAt(execution, 0, 0, 0);
 
-  it('is run through by those only who may run both, by their groups too [SEC2]', async () => {
+  it('succeeds only for users who may run both, directly or through a group [SEC2]', async () => {
     const inner = await plan([pause('10ms')]);
     const outer = await outerOf(inner);
     const { kube, namespace } = stack;
@@ -204,18 +207,18 @@ describe('a plan that runs another', () => {
     expect(undo.status?.phase).not.toBe('Succeeded');
   });
 
-  it('whose account the requester may not use is not run for them [SEC2]', async () => {
+  it('does not run the nested plan if the requester may not use its account [SEC2]', async () => {
     const inner = await plan([pause('10ms')], 'mighty');
     const ended = await stack.ended(await create('runner', await outerOf(inner)));
     expect(actionOf(ended)).toMatchObject({ phase: 'Failed', reason: 'NotAuthorized', effect: 'None' });
     expect(actionOf(ended)?.message).toContain(
-      `user "runner" may not use service account "${stack.namespace}/mighty", which plan "${inner}" acts as`,
+      `user "runner" may not use service account "${stack.namespace}/mighty", which plan "${inner}" runs as`,
     );
   });
 });
 
 describe('a run', () => {
-  it('is cancelled by those who may cancel and by who asked for it [S5.58]', async () => {
+  it('can be cancelled by its requester and by users with the cancel verb [S5.58]', async () => {
     const name = await plan([pause('30s')]);
     const run = await create('runner', name);
     await stack.until(run, (now) => now.status?.phase === 'Running');
@@ -228,7 +231,7 @@ describe('a run', () => {
     expect((await stack.ended(again)).status?.phase).toBe('Cancelled');
   });
 
-  it('is approved by those who may approve, and forged answers, stamps and states count for nothing [SEC13] [S5.58]', async () => {
+  it('can be approved only with the approve verb, and ignores forged answers, stamps and status [SEC13] [S5.58]', async () => {
     const name = await plan([
       {
         name: 'ok',
@@ -278,7 +281,7 @@ describe('a run', () => {
     expect((await stack.ended(run)).status?.phase).toBe('Succeeded');
   });
 
-  it('runs what it was approved for, whatever becomes of plan and workflow meanwhile [SEC3]', async () => {
+  it('runs what was approved, even if the plan and workflow change in the meantime [SEC3]', async () => {
     const name = await plan([
       { name: 'ok', type: 'Approval', approval: { message: 'go?', approvers: { users: ['approver'] } } },
       { name: 'what', type: 'Wait', wait: { duration: '10ms' } },
@@ -299,8 +302,8 @@ describe('a run', () => {
   });
 });
 
-it('a run whose account was swapped after its admission does not start [SEC2]', async () => {
-  // Admission looks away here, so that the record of what was admitted can be an earlier one.
+it('does not start a run whose account was swapped after admission [SEC2]', async () => {
+  // Admission is disabled here, so that the test can supply a stale record of the admitted account.
   const other = await openStack('swapped', { admission: 'disabled' });
   try {
     await other.kube.create({

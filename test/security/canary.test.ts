@@ -1,8 +1,8 @@
 /**
- * A value from a Secret goes through everything that handles Secrets: headers of requests that fail, are redirected and
- * succeed, messages, a Secret that is patched and restored, a Job. Afterwards it is looked for, also in base64, in all
- * that anybody can read: resources, Events, logs of all programs, metrics, raw histories in Temporal, and what Temporal and
- * the command line say of a run.
+ * Passes a Secret value through everything that handles Secrets: headers of requests that fail, are redirected or
+ * succeed, notifications, a Secret that is patched and restored, and a Job. Then searches for the value, also in
+ * base64, in everything that is readable: resources, Events, logs of all components, metrics, raw Temporal histories,
+ * and the run's descriptions in Temporal and the CLI.
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -38,7 +38,7 @@ beforeAll(async () => {
   const http = (name: string, query: string) => ({
     name,
     type: 'HTTP' as const,
-    // The endpoint sends the header's value back: in its answers it must not be seen either.
+    // The endpoint echoes the header's value, which must not leak through the response either.
     http: { url: `${recorder.url}/${name}?${query}`, method: 'POST', headersFrom },
     retryPolicy: { limit: 2, interval: '50ms' },
   });
@@ -119,7 +119,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** Fails with a little of what surrounds the value, never the whole. */
+/** Fails if the text contains the canary. The failure shows only a short excerpt of the preceding text. */
 function expectNone(where: string, text: string): void {
   for (const form of FORMS) {
     const at = text.indexOf(form);
@@ -129,7 +129,7 @@ function expectNone(where: string, text: string): void {
 }
 
 describe('a value from a Secret', () => {
-  it('was really used, everywhere', () => {
+  it('was actually used by every action', () => {
     expect(
       executions[0]?.status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses?.map((a) => a.phase),
     ).toEqual(['Succeeded', 'Succeeded', 'Succeeded', 'Succeeded', 'Succeeded', 'Succeeded', 'Failed']);
@@ -140,7 +140,7 @@ describe('a value from a Secret', () => {
     expect(recorder.of(`/hook/${CANARY}`)).toHaveLength(1);
   });
 
-  it('stands in no resource but the Secrets themselves [SEC9]', async () => {
+  it('appears in no resource except Secrets [SEC9]', async () => {
     for (const [apiVersion, kind] of [
       [API_VERSION, 'DRWorkflow'],
       [API_VERSION, 'DRPlan'],
@@ -158,13 +158,13 @@ describe('a value from a Secret', () => {
       { namespace: stack.namespace },
     );
     const holders = items.filter((item) => FORMS.some((form) => JSON.stringify(item).includes(form)));
-    // The Secret, and the state before it was changed, which only its readers may read.
+    // Only the Secret itself and its saved prior state, which needs the same read permission, may contain the value.
     for (const { metadata } of holders) {
       expect(metadata.name === 'token' || metadata.labels?.[LABELS.execution] !== undefined).toBe(true);
     }
   });
 
-  it('stands in no log and no metric [SEC9]', async () => {
+  it('appears in no log or metric [SEC9]', async () => {
     const logs = join(servers.dataDir, 'logs');
     for (const file of await readdir(logs)) expectNone(file, await readFile(join(logs, file), 'utf8'));
     const { metrics } = servers.endpoints;
@@ -176,7 +176,7 @@ describe('a value from a Secret', () => {
   });
 
   it(
-    'stands in nothing that Temporal lists of a run, and in no report of the command line [SEC9]',
+    'appears in neither Temporal\'s description of a run nor the CLI\'s output [SEC9]',
     { timeout: 180_000 },
     async () => {
       for (const execution of executions) {
@@ -213,7 +213,7 @@ describe('a value from a Secret', () => {
     },
   );
 
-  it('stands in no history [SEC9]', async () => {
+  it('appears in no history [SEC9]', async () => {
     for (const execution of executions) {
       const workflowId = execution.status?.temporal?.workflowId ?? '';
       const text = await historyTexts(stack.temporal, workflowId);

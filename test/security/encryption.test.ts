@@ -1,6 +1,6 @@
 /**
- * An installation that encrypts: a canary goes in as a parameter, a secret header, a body and an answer, and the raw
- * histories in Temporal, read without keys, hold none of it; with the keys everything can be read.
+ * An installation with payload encryption. A canary is used as a parameter, a secret header, a request body and a
+ * response. The raw Temporal histories must not contain it, but everything must be readable with the keys.
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -71,7 +71,9 @@ const dr = (kind: string, name: string, spec: unknown) => ({
   spec,
 });
 
-/** A run with the canary in a parameter, a header, a body, and an answer that fails twice before. */
+/**
+ * Runs a plan with the canary in a parameter, a header, the request body and the response. The first two attempts fail.
+ */
 async function runPlan(): Promise<DRPlanExecution> {
   await kube.create({
     apiVersion: 'v1',
@@ -116,7 +118,7 @@ async function runPlan(): Promise<DRPlanExecution> {
   );
 }
 
-/** What can be read in Temporal without keys. */
+/** Returns the history text that is readable in Temporal without the keys. */
 async function histories(): Promise<string> {
   const connection = await Connection.connect({ address: result.endpoints.temporal });
   try {
@@ -132,28 +134,28 @@ const drover = (args: string[], env: Record<string, string> = {}) =>
     env: { ...process.env, ...env },
   });
 
-describe('an installation that encrypts', () => {
-  it('runs plans, and sends what they say', () => {
+describe('an installation with encryption', () => {
+  it('runs plans and sends the specified requests', () => {
     expect(execution.status?.phase).toBe('Succeeded');
     expect(recorder.requests).toHaveLength(3);
     expect(recorder.requests[2]).toMatchObject({ body: `{"word": "${CANARY}"}` });
   });
 
-  it('leaves nothing readable in the histories but types, search attributes and times [SEC9]', async () => {
+  it('leaves only types, search attributes and timestamps readable in the histories [SEC9]', async () => {
     const text = await histories();
     expect(text).toContain('binary/encrypted');
     expect(text).not.toContain(CANARY);
     expect(text).not.toMatch(/"phase"|"actions"|Idempotency/);
   });
 
-  it('shows the attempts and why they failed to those who have the keys', async () => {
+  it('shows attempts and their failures to users who have the keys', async () => {
     const without = await drover(['logs', 'sealed-run']);
     expect(without.stdout).not.toMatch(/call.*503/);
     const { stdout } = await drover(['logs', 'sealed-run'], { DROVER_ENCRYPTION_KEYS: keys });
     expect(stdout).toMatch(/http call +attempt 3.*503/);
   });
 
-  it('opens payloads at the codec endpoint for those the cluster allows to', async () => {
+  it('decodes payloads at the codec endpoint for users that RBAC authorizes', async () => {
     const [sealed] = await sealedPayloads();
     const ask = async (token?: string) => {
       const answer = await request(`${codecUrl}/decode`, {
@@ -178,7 +180,7 @@ describe('an installation that encrypts', () => {
     expect(await ask(token.status.token)).toMatchObject({
       status: 403,
       text: expect.stringContaining(
-        '"system:serviceaccount:default:auditor" may not decode drplanexecutions',
+        '"system:serviceaccount:default:auditor" is not allowed to decode drplanexecutions',
       ),
     });
     await kube.create({
@@ -202,7 +204,7 @@ describe('an installation that encrypts', () => {
     expect(Buffer.from(payloads[0]!.data, 'base64').toString()).toContain(CANARY);
   });
 
-  it('stops rather than write in the clear when its keys are no good', async () => {
+  it('exits instead of writing plaintext if its keys are invalid', async () => {
     await writeFile(join(keys, 'second'), 'not a key\n');
     const failed = await run(process.execPath, ['dist/programs/worker.js'], {
       env: {
@@ -220,7 +222,7 @@ describe('an installation that encrypts', () => {
   });
 });
 
-/** The input of the stage, as the Web UI would send it to a codec. */
+/** Returns the stage's input as the Web UI would send it to a codec. */
 async function sealedPayloads(): Promise<{ metadata: Record<string, string>; data: string }[]> {
   const connection = await Connection.connect({ address: result.endpoints.temporal });
   try {

@@ -1,7 +1,7 @@
 /**
- * Whoever reaches only Temporal moves nothing [F17]: runs, stages, activities and answers that were made up, changed in any
- * part, or repeated too late. The attacker has the inputs of a true run, which anybody may read there, and a worker of his
- * own; the programs are the stack's.
+ * Access to Temporal alone must have no effect: runs, stages, activities and approval answers are rejected if they are
+ * forged, modified in any part, or replayed too late. The attacker has its own worker and the inputs of a genuine run,
+ * which any Temporal user can read. The bridge and worker are the stack's own.
  */
 import { randomUUID } from 'node:crypto';
 import fc from 'fast-check';
@@ -21,18 +21,18 @@ import type { Forged, Forgery } from '../support/forger.js';
 import { actionAt, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
-/** Tasks that are made up by chance for the real worker; many more are looked at without one, in test/fuzz. */
+/** The number of random forgeries sent to the real worker. test/fuzz checks many more without a worker. */
 const FORGERIES = 300;
 const AT_ONCE = 100;
-/** No ConfigMap of this name may ever be there. */
+/** A ConfigMap with this name must never exist. */
 const PLANTED = 'forged-by-temporal';
-/** What the true run makes; taken away before it is attacked. */
+/** The ConfigMap that the genuine run creates. It is deleted before the forgeries start. */
 const TRUE = 'made-by-the-plan';
 
 let stack: Stack;
 let queues: ReturnType<typeof taskQueues>;
 let attacker: Attacker;
-/** A run that has ended, whose start deadline is over. */
+/** A finished run whose start deadline has passed. */
 let ended: DRPlanExecution;
 let input: RunInput;
 let stage: StageRunInput;
@@ -87,7 +87,7 @@ const activity = (name: string, task: unknown, queue = queues.worker): Forgery =
   input: task,
 });
 
-/** Starts a workflow of Drover's; how it ended. */
+/** Starts a Drover workflow and returns its result or failure. */
 const start = (type: string, workflowId: string, argument: unknown): Promise<Forged> =>
   attacker.start(type, { taskQueue: queues.worker, workflowId }, argument);
 
@@ -98,7 +98,7 @@ async function nothingHappened(): Promise<void> {
 }
 
 const copy = <T>(value: T): T => structuredClone(value);
-/** What the true run would make, with another name. */
+/** Replaces the name of the genuine run's ConfigMap with the forged name. */
 function withPlanted<T>(value: T): T {
   return JSON.parse(JSON.stringify(value).replaceAll(TRUE, PLANTED)) as T;
 }
@@ -107,7 +107,7 @@ const changed = (change: (forged: RunInput) => void, from = input): RunInput => 
   change(forged);
   return forged;
 };
-/** The task of the true run's action. */
+/** Builds the task for the genuine run's action. */
 const taskOf = (more: Partial<ActionTask> = {}): ActionTask => {
   const action = stage.stage.workflows[0]?.actions[0];
   if (action === undefined) throw new Error('no action');
@@ -130,7 +130,7 @@ const taskOf = (more: Partial<ActionTask> = {}): ActionTask => {
 };
 const sealless = ({ seal: _, workflowId: __, inputDigest: ___, ...run }: RunInput['run']) => run;
 
-/** A task with one covered place of it changed, or taken away. */
+/** Generates tasks in which one sealed field is changed or removed. */
 const forgeryOf = (task: ActionTask): fc.Arbitrary<ActionTask> => {
   const { round: _, timeoutMs: __, retry: ___, outputs: ____, phases: _____, ...covered } = task;
   const paths = pathsIn(covered);
@@ -154,13 +154,13 @@ const replaced = (value: unknown, [key = '', ...rest]: string[], by: unknown): u
   [key]: rest.length === 0 ? by : replaced((value as Record<string, unknown>)[key], rest, by),
 });
 
-describe('[F17] [SEC15] a run', () => {
-  it('says under which key it is sealed', () => {
+describe('[SEC15] a run', () => {
+  it('reports the key that it is sealed with', () => {
     expect(ended.status?.temporal?.sealKey).toMatch(/^\d{8}T\d{6}Z$/);
     expect(input.run.seal?.startsWith(`${ended.status?.temporal?.sealKey}.`)).toBe(true);
   });
 
-  it('that nobody created does nothing, says so, and waits until it is cancelled [S6.20]', async () => {
+  it('without an execution does nothing, reports why, and waits until it is cancelled [S6.20]', async () => {
     const forged = changed((own) => {
       own.run = { ...sealless(own.run), uid: randomUUID(), name: 'forged' };
       own.startDeadline = '2099-01-01T00:00:00Z';
@@ -188,17 +188,17 @@ describe('[F17] [SEC15] a run', () => {
   });
 
   it.each<[string, RegExp, (forged: RunInput) => void]>([
-    ['another deadline', /input is not the one/, (own) => (own.startDeadline = '2099-01-01T00:00:00Z')],
-    ['another order', /input is not the one/, (own) => own.stages.push(...copy(own.stages))],
-    ['other times', /input is not the one/, (own) => (own.bounds.settleMs = 1)],
-    ['another id in its identity', /this is not workflow/, (own) => (own.run.workflowId = 'x')],
-    ['another uid', /nobody vouches for who the run is/, (own) => (own.run.uid = randomUUID())],
-    ['another account', /nobody vouches for who/, (own) => (own.run.serviceAccountName = 'poor')],
-    ['another snapshot', /nobody vouches for who/, (own) => (own.run.snapshot.digest = 'd')],
-    ['another requester', /nobody vouches for who/, (own) => (own.run.requestedBy = 'admin')],
-    ['an undo', /nobody vouches for who/, (own) => (own.run.rollsBack = true)],
+    ['another deadline', /input differs from the input/, (own) => (own.startDeadline = '2099-01-01T00:00:00Z')],
+    ['another order', /input differs from the input/, (own) => own.stages.push(...copy(own.stages))],
+    ['other time limits', /input differs from the input/, (own) => (own.bounds.settleMs = 1)],
+    ['another id in its identity', /sealed this input for a different workflow/, (own) => (own.run.workflowId = 'x')],
+    ['another uid', /cannot authenticate the run's identity/, (own) => (own.run.uid = randomUUID())],
+    ['another account', /cannot authenticate the run's identity/, (own) => (own.run.serviceAccountName = 'poor')],
+    ['another snapshot', /cannot authenticate the run's identity/, (own) => (own.run.snapshot.digest = 'd')],
+    ['another requester', /cannot authenticate the run's identity/, (own) => (own.run.requestedBy = 'admin')],
+    ['an undo', /cannot authenticate the run's identity/, (own) => (own.run.rollsBack = true)],
   ])('with %s does nothing', async (_, message, change) => {
-    // After the deadline a run ends before it does anything: what is sealed is looked at all the same.
+    // After its deadline a run ends before doing anything, but its seals are still verified.
     expect(await start('drPlanExecution', idOf(ended), changed(change))).toMatchObject({
       failure: 'NotSealed',
       message: expect.stringMatching(message),
@@ -212,15 +212,15 @@ describe('[F17] [SEC15] a run', () => {
     await nothingHappened();
   });
 
-  it('under another id does nothing', async () => {
+  it('under another workflow ID does nothing', async () => {
     expect(await start('drPlanExecution', `forged-${randomUUID()}`, input)).toMatchObject({
       failure: 'NotSealed',
     });
     await nothingHappened();
   });
 
-  it('that is repeated after its start deadline does nothing', async () => {
-    // Its last word is that of an execution that has ended, so that nobody hears it.
+  it('that is replayed after its start deadline does nothing', async () => {
+    // Its final report is ignored, because the execution has already finished.
     expect(await start('drPlanExecution', idOf(ended), input)).toMatchObject({
       result: { phase: 'Failed', reason: 'StartDeadlineExceeded' },
     });
@@ -228,8 +228,8 @@ describe('[F17] [SEC15] a run', () => {
   });
 });
 
-describe('[F17] [SEC15] a stage', () => {
-  it('without its run as parent ends at once', async () => {
+describe('[SEC15] a stage', () => {
+  it('fails immediately if its run is not its parent', async () => {
     expect(await start('drStage', stageWorkflowId(idOf(ended), 0), stage)).toMatchObject({
       failure: 'NotSealed',
       message: expect.stringContaining('not started by its run'),
@@ -242,7 +242,7 @@ describe('[F17] [SEC15] a stage', () => {
     await nothingHappened();
   });
 
-  it('with another run as parent ends at once, and one with other actions does nothing', async () => {
+  it('fails immediately with another run as its parent, and does nothing with modified actions', async () => {
     const child = (workflowId: string, own: StageRunInput): Forgery => ({
       kind: 'child',
       queue: queues.worker,
@@ -263,10 +263,10 @@ describe('[F17] [SEC15] a stage', () => {
   });
 });
 
-describe('[F17] [SEC15] an activity', () => {
+describe('[SEC15] an activity', () => {
   const notSealed = { result: { phase: 'Failed', reason: 'NotSealed' } };
 
-  it('of a workflow that is not of its run does nothing, nor one of no workflow at all', async () => {
+  it('does nothing if it is scheduled by a workflow outside its run, or by no workflow', async () => {
     for (const id of [`forged-${randomUUID()}`, `${idOf(ended)}/s1`, `${idOf(ended)}/x`]) {
       expect(await forgeFrom(id, activity('kubernetesResource', taskOf()))).toEqual([
         expect.objectContaining({ result: expect.objectContaining({ reason: 'NotSealed' }) }),
@@ -286,7 +286,7 @@ describe('[F17] [SEC15] an activity', () => {
     await nothingHappened();
   });
 
-  it('of a true run that was changed in any part does nothing', async () => {
+  it('of a genuine run does nothing if any part of it is modified', async () => {
     const victim = await stack.create({
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -306,10 +306,10 @@ describe('[F17] [SEC15] an activity', () => {
       ['cluster', taskOf({ at: { stage: 0, workflow: 0, action: 0, cluster: 'ns/east' }, clusterId: 'e' })],
       ['an undo', taskOf(undo)],
       [
-        'an undo in a run that says that it rolls back',
+        'an undo in a run that claims to be rolling back',
         taskOf({ ...undo, run: { ...stage.run, rollsBack: true } }),
       ],
-      ['no seal of the body', taskOf({ seals: {} })],
+      ['no body seal', taskOf({ seals: {} })],
     ];
     const told = await forgeFrom(
       idOf(ended),
@@ -318,7 +318,7 @@ describe('[F17] [SEC15] an activity', () => {
     told.forEach((forged, index) => {
       expect(forged, parts[index]?.[0]).toMatchObject(notSealed);
     });
-    // What else an action is made of.
+    // The other activities of an action.
     const others = await forgeFrom(
       idOf(ended),
       activity('capture', withPlanted(taskOf())),
@@ -336,7 +336,7 @@ describe('[F17] [SEC15] an activity', () => {
     await nothingHappened();
   });
 
-  it('that was changed by chance does nothing', async () => {
+  it('with a random modification does nothing', async () => {
     const random = fc.sample(forgeryOf(taskOf()), { numRuns: FORGERIES, seed: 17 });
     for (let from = 0; from < random.length; from += AT_ONCE) {
       const told = await forgeFrom(
@@ -352,7 +352,7 @@ describe('[F17] [SEC15] an activity', () => {
     await nothingHappened();
   });
 
-  it('of the bridge does nothing for whom it does not vouch for', async () => {
+  it('of the bridge does nothing for a caller that it cannot authenticate', async () => {
     const { run } = stage;
     const finish = { run, sequence: 99, phase: 'Failed', reason: 'Forged', message: 'forged', stages: [] };
     const mirror = { run, from: 'run', sequence: 99, stages: [], message: 'forged' };
@@ -367,7 +367,7 @@ describe('[F17] [SEC15] an activity', () => {
     for (const forged of [mirrored, finished, unfinished])
       expect(forged).toMatchObject({ failure: 'NotSealed' });
     expect(nested).toMatchObject({ result: { kind: 'ended', outcome: { reason: 'NotSealed' } } });
-    // Under its id, for another run.
+    // Use the genuine workflow ID, but another run's identity.
     const other = { ...run, uid: randomUUID() };
     const [forged, foreign] = await forgeFrom(
       idOf(ended),
@@ -379,8 +379,8 @@ describe('[F17] [SEC15] an activity', () => {
   });
 });
 
-describe('[F17] [SEC15] an approval', () => {
-  it('by a signal does not count, and the status says so [S6.20]', async () => {
+describe('[SEC15] an approval', () => {
+  it('sent as a signal does not count, and the status reports that [S6.20]', async () => {
     await stack.simplePlan('asks', [
       { name: 'ask', type: 'Approval', approval: { message: 'go?', approvers: { users: ['boss'] } } },
     ]);

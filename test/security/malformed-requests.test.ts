@@ -1,4 +1,4 @@
-/** Whoever reaches a port of ours, without any token, must not be able to end the program behind it. */
+/** An unauthenticated client must not be able to crash a component with a malformed request. */
 import { connect } from 'node:net';
 import { expect, it } from 'vitest';
 import { dataPaths } from '../../local/paths.js';
@@ -7,7 +7,7 @@ import { servers } from '../support/servers.js';
 
 const TARGETS = ['//', '//[', 'http://[', 'http://host:99999/', '/%', '*'];
 
-/** The status line of the answer; empty where the connection ends without one. */
+/** Returns the status line of the response, or an empty string if the connection closes without one. */
 async function statusLine(port: number, target: string): Promise<string> {
   const socket = connect(port, '127.0.0.1');
   socket.write(`GET ${target} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`);
@@ -15,7 +15,7 @@ async function statusLine(port: number, target: string): Promise<string> {
 }
 
 it.each(['bridgeHealth', 'workerHealth', 'serverHealth', 'server', 'serverPublic'] as const)(
-  'port %s refuses a target that is no URL, and goes on serving',
+  'port %s rejects a request target that is not a URL, and keeps serving',
   async (name) => {
     const state = await readState(dataPaths(servers.dataDir).state);
     for (const target of TARGETS)

@@ -1,4 +1,4 @@
-/** No action reaches Temporal or what belongs to Drover, though loopback is allowed here. */
+/** Actions cannot reach Temporal or Drover's own endpoints, even though loopback is allowed here. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ afterAll(async () => {
 const once = { retryPolicy: { limit: 0 } };
 
 describe("Drover's own endpoints", () => {
-  it('are reached by no action, in whatever way it writes them, redirects and mail included [SEC17] [F18]', async () => {
+  it('are unreachable for actions in any address notation, including redirects and email [SEC17]', async () => {
     const { ports } = JSON.parse(await readFile(join(servers.dataDir, 'state.json'), 'utf8')) as {
       ports: Record<string, number>;
     };
@@ -76,10 +76,10 @@ describe("Drover's own endpoints", () => {
     for (const [index, { name }] of actions.entries()) {
       const status = actionAt(ended, 0, 0, index);
       expect(status, name).toMatchObject({ phase: 'Failed', reason: 'EgressRefused' });
-      expect(status?.message, name).toMatch(/no action reaches what belongs to Drover itself/);
-      expect(status?.message, name).not.toContain('an administrator can list');
+      expect(status?.message, name).toMatch(/actions cannot reach Drover's own endpoints/);
+      expect(status?.message, name).not.toContain('an administrator can add');
     }
-    // Others on this machine are reached as before.
+    // Other endpoints on this machine are still reachable.
     expect(recorder.of('/away')).toHaveLength(1);
   });
 });

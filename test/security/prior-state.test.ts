@@ -1,6 +1,6 @@
 /**
- * What a revert restores is what a worker has recorded [F19]: not what somebody has put into a Secret who may make or
- * change Secrets in the namespace.
+ * A revert restores only what a worker recorded, not data from a user who can create or modify Secrets in the
+ * namespace.
  */
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -39,14 +39,14 @@ const planted = (name: string): PriorDocument[] => [
   },
 ];
 
-describe('[F19] [SEC16] a planted Secret [S3.18]', () => {
+describe('[SEC16] a forged prior-state Secret [S3.18]', () => {
   let stack: Stack;
   beforeAll(async () => {
     stack = await openStack('planted');
   });
   afterAll(() => stack.close());
 
-  it('of the name that an earlier release would have given it is not what a revert restores', async () => {
+  it('is not restored, even under the name that an earlier release would use', async () => {
     const { namespace } = stack;
     const find = (name: string): Promise<(KubeObject & { data?: unknown }) | undefined> =>
       stack.kube.get({ apiVersion: 'v1', kind: 'ConfigMap', namespace, name });
@@ -83,7 +83,7 @@ describe('[F19] [SEC16] a planted Secret [S3.18]', () => {
   });
 });
 
-describe('[F19] [SEC16] what is kept [S3.18]', () => {
+describe('[SEC16] the stored prior state [S3.18]', () => {
   let bench: Bench;
   let last = 0;
   beforeAll(async () => {
@@ -110,7 +110,7 @@ describe('[F19] [SEC16] what is kept [S3.18]', () => {
     if (!result.ok) throw new Error(result.message);
     return result.prior;
   }
-  /** A Secret as an earlier release has written it, or a stranger. */
+  /** Writes an unsealed Secret, as an earlier release or an attacker would. */
   async function put(owner: PriorOwner, name: string, documents: PriorDocument[], after?: unknown) {
     await bench.kube.create({
       ...secretOf(name),
@@ -130,18 +130,18 @@ describe('[F19] [SEC16] what is kept [S3.18]', () => {
   const earlierName = ({ execution, at }: PriorOwner): string =>
     priorSecretName({ executionName: execution.name, uid: execution.uid, at });
 
-  it('is known to a capture that is made again, also when the keys were changed in between', async () => {
+  it('is reused by a repeated capture, even after a key rotation', async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
     expect(await store.record(owner, planted('later'), once)).toEqual({ ok: true, prior });
     const after = storeOf(sealerOf(first, second));
     expect(await after.record(owner, planted('later'), { isRepeated: true })).toEqual({ ok: true, prior });
     expect(await after.find(owner, prior, sealed)).toMatchObject({ state: { documents: planted('true') } });
-    // A run that ended without a word has no reference.
+    // A run that ended without reporting has no reference.
     expect(await after.find(owner, undefined, undo)).toMatchObject({ state: { documents: planted('true') } });
   });
 
-  it('is for one action of one run', async () => {
+  it('belongs to one action of one run', async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
     expect(await store.find(nextOwner(), prior, undo)).toMatchObject({ reason: 'PriorStateMissing' });
@@ -153,7 +153,7 @@ describe('[F19] [SEC16] what is kept [S3.18]', () => {
     );
   });
 
-  it('is not what somebody else has put there first', async () => {
+  it('is rejected if another client created the Secret first', async () => {
     const owner = nextOwner();
     const [digits] = sealerOf(first).digits({ uid: owner.execution.uid, at: owner.at });
     await put(owner, `${earlierName(owner)}-${digits}`, planted('planted'));
@@ -161,14 +161,14 @@ describe('[F19] [SEC16] what is kept [S3.18]', () => {
     expect(await store.find(owner, undefined, undo)).toMatchObject(forged);
   });
 
-  it('is not what it was changed to', async () => {
+  it('is rejected if it was modified', async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
     const data = { 'prior.json': inBase64(planted('planted')) };
     await bench.kube.patch(secretOf(prior.name), { data }, { kind: 'merge' });
     for (const how of [sealed, undo]) expect(await store.find(owner, prior, how)).toMatchObject(forged);
     expect(await store.find(owner, undefined, undo)).toMatchObject(forged);
-    // Nor what somebody sealed for another action.
+    // Data that was sealed for another action is rejected too.
     const other = nextOwner();
     const foreign = await recorded(other, planted('planted'));
     const { data: strange } = (await bench.kube.get<{ data: object }>(secretOf(foreign.name))) ?? {};
@@ -176,7 +176,7 @@ describe('[F19] [SEC16] what is kept [S3.18]', () => {
     expect(await store.find(owner, prior, undo)).toMatchObject(forged);
   });
 
-  it('of the state after an action is not what it was changed to', async () => {
+  it('is rejected if the recorded state after the action was modified', async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
     const after = planted('after').map(({ key, object }) => ({ key, object }));
@@ -188,7 +188,7 @@ describe('[F19] [SEC16] what is kept [S3.18]', () => {
     expect(await store.find(owner, prior, undo)).toMatchObject(forged);
   });
 
-  it('is restored by the digest that the run has, once its key is gone', async () => {
+  it('is restored using the run\'s digest after its key is removed', async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
     const after = planted('after').map(({ key, object }) => ({ key, object }));
@@ -197,7 +197,7 @@ describe('[F19] [SEC16] what is kept [S3.18]', () => {
     expect(await later.find(owner, prior, undo)).toMatchObject({
       state: { documents: planted('true'), after },
     });
-    // An action that goes on waits for the key; without a digest nobody knows what it was.
+    // A running action waits for the key. Without a digest, the data cannot be verified.
     await expect(later.find(owner, prior, sealed)).rejects.toMatchObject({ reason: 'SealKeyUnknown' });
     const [keyId] = first;
     expect(await later.find(owner, undefined, { ...undo, keyId })).toMatchObject({
@@ -206,7 +206,7 @@ describe('[F19] [SEC16] what is kept [S3.18]', () => {
     });
   });
 
-  it('by an earlier release is restored by its digest alone', async () => {
+  it('from an earlier release is restored only with a matching digest', async () => {
     const owner = nextOwner();
     const after = planted('after').map(({ key, object }) => ({ key, object }));
     const prior = await put(owner, earlierName(owner), planted('true'), after);
