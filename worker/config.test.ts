@@ -13,8 +13,8 @@ const problem = (env: Env): string => {
   return result.kind === 'invalid' ? result.problems.join('\n') : result.kind;
 };
 
-describe('the options of the worker', () => {
-  it('have safe defaults: no controller identity, no loopback, a grace time', () => {
+describe('worker options', () => {
+  it('have safe defaults: no controller identity, no loopback egress, and a shutdown grace period', () => {
     expect(read({})).toMatchObject({
       'controller-identity': false,
       'egress-allow-loopback': false,
@@ -27,7 +27,7 @@ describe('the options of the worker', () => {
     expect(read({})['health-port']).toBeUndefined();
   });
 
-  it('are variables or flags', () => {
+  it('can be set by environment variables or flags', () => {
     const env = { DROVER_EGRESS_ALLOW: 'gslb.example.com, 10.0.0.0/8,', DROVER_CONTROLLER_IDENTITY: '1' };
     expect(read(env, ['--shutdown-grace-seconds', '5', '--max-waits=7'])).toMatchObject({
       'egress-allow': ['gslb.example.com', '10.0.0.0/8'],
@@ -37,7 +37,7 @@ describe('the options of the worker', () => {
     });
   });
 
-  it('name the endpoints that no action reaches, and say which one makes no sense [F18]', () => {
+  it('list the endpoints that actions must never reach, and report an invalid one', () => {
     expect(
       read({
         DROVER_EGRESS_NEVER: 'drover-webhook.drover-system:443, [::1]:8234,',
@@ -58,7 +58,7 @@ describe('the options of the worker', () => {
     );
   });
 
-  it('take the name of the build, its own or as Temporal’s worker controller gives it', () => {
+  it('take the build ID from DROVER_BUILD_ID or from the Temporal worker controller', () => {
     expect(read({})['build-id']).toBeUndefined();
     const given = { TEMPORAL_WORKER_BUILD_ID: 'v2', TEMPORAL_DEPLOYMENT_NAME: 'ns/workers' };
     expect(read(given)).toMatchObject({ 'build-id': 'v2', 'deployment-name': 'ns/workers' });
@@ -67,25 +67,25 @@ describe('the options of the worker', () => {
     expect(problem({ DROVER_BUILD_ID: 'a b' })).toMatch(/DROVER_BUILD_ID="a b".*expected at most 63/);
   });
 
-  it('of ports are different from each other', () => {
+  it('reject duplicate ports', () => {
     expect(problem({ DROVER_METRICS_PORT: '9000', DROVER_PROFILE_PORT: '9000' })).toContain(
       '--metrics-port and --profile-port are both 9000',
     );
   });
 
-  it('let engines run only where a server and a folder for them are given [T2.5]', () => {
+  it('allow engines to run only with a state server and a work directory [T2.5]', () => {
     expect(read({})).toMatchObject({ 'iac-local-execution': false, 'iac-pass-env': [] });
     expect(problem({ DROVER_IAC_LOCAL_EXECUTION: 'true' })).toContain('need --iac-server-url');
-    expect(problem({ DROVER_IAC_SERVER_URL: 'https://s' })).toContain('given together');
+    expect(problem({ DROVER_IAC_SERVER_URL: 'https://s' })).toContain('must be set together');
     const server = { DROVER_IAC_SERVER_URL: 'https://s', DROVER_IAC_SERVER_TOKEN: 't' };
     const host = { ...server, DROVER_IAC_WORK_DIR: 'w' };
     expect(problem({ ...host, DROVER_IAC_POOL: 'north' })).toContain('--iac-pool and --iac-cluster');
     const agent = { ...host, DROVER_IAC_POOL: 'north', DROVER_IAC_CLUSTER: '1a2b3c4d' };
     expect(read(agent)).toMatchObject({ 'iac-pool': 'north' });
-    expect(problem({ ...agent, DROVER_IAC_LOCAL_EXECUTION: 'true' })).toContain('exclude each other');
+    expect(problem({ ...agent, DROVER_IAC_LOCAL_EXECUTION: 'true' })).toContain('mutually exclusive');
   });
 
-  it('bound what is done at once', () => {
+  it('limit concurrency', () => {
     expect(problem({ DROVER_MAX_ACTIVITIES: '10001' })).toContain('from 1 to 10000');
     expect(read({ DROVER_MAX_ACTIVITIES: '' })).toMatchObject({ 'max-activities': 200 });
   });

@@ -6,7 +6,10 @@ type Service = Parameters<typeof becomeCurrent>[0];
 
 const build = { deploymentName: 'drover-c', buildId: 'new', pinsRuns: true };
 
-/** Temporal with these builds of the deployment; `wasCurrent`: they have begun runs at some time. */
+/**
+ * Runs `becomeCurrent` against a fake Temporal with these builds, and returns the build IDs that it made current.
+ * `wasCurrent` marks a build that has been the current version before.
+ */
 async function after(
   builds: { buildId: string; wasCurrent: boolean }[],
   current?: string,
@@ -35,16 +38,16 @@ async function after(
   return set;
 }
 
-it('a build that has never begun runs begins them from now on', async () => {
+it('promotes a build that has never been current', async () => {
   expect(await after([{ buildId: 'new', wasCurrent: false }])).toEqual(['new']);
   const old = { buildId: 'old', wasCurrent: true };
   expect(await after([old, { buildId: 'new', wasCurrent: false }], 'old')).toEqual(['new']);
 });
 
-it('one that was replaced, or does so already, is left as it is', async () => {
+it('does not promote a build that was replaced or is already current', async () => {
   const both = ['old', 'new'].map((buildId) => ({ buildId, wasCurrent: true }));
   expect(await after(both, 'old')).toEqual([]);
   expect(await after(both, 'new')).toEqual([]);
-  // An operator has given runs back to workers without a build.
+  // An operator has routed runs back to unversioned workers.
   expect(await after(both)).toEqual([]);
 });
