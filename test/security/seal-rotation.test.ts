@@ -1,4 +1,4 @@
-/** The keys of seals are changed under live runs [F17]: with the stack's own programs and their file. */
+/** Rotates the seal keys during live runs, using the stack's own bridge, worker and keyring file. */
 import { randomUUID } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -20,7 +20,7 @@ let stack: Stack;
 let recorder: Recorder;
 let outside: Attacker;
 let queues: ReturnType<typeof taskQueues>;
-/** As the stack has begun with it. */
+/** The keyring that the stack started with. */
 let first: Record<string, string>;
 let made = 0;
 
@@ -29,7 +29,7 @@ beforeAll(async () => {
   queues = taskQueues(clusterId(await readClusterUid(stack.kube)));
   outside = await openAttacker(stack.temporal);
   first = JSON.parse(await readFile(stackRingFile(), 'utf8')) as Record<string, string>;
-  // The middle one waits until it is let go on.
+  // The middle action waits for an approval.
   const wait: Action = {
     name: 'wait',
     type: 'Approval',
@@ -42,7 +42,7 @@ beforeAll(async () => {
   ]);
 });
 afterAll(async () => {
-  // Runs of other tests are sealed by what is there now.
+  // Restore the initial keys, which other tests' runs may be sealed with.
   if (first !== undefined) await addKeys(first);
   await outside?.close();
   await recorder.close();
@@ -59,13 +59,16 @@ async function write(keys: Record<string, string>): Promise<void> {
 }
 const addKeys = async (keys: Record<string, string>): Promise<void> => write({ ...(await read()), ...keys });
 
-/** A key that is newer than all before it. */
+/** Generates a key that is newer than all earlier ones. */
 function nextKey(): Record<string, string> {
   const { id, value } = newSealKey(new Date(Date.now() + (made += 1) * 1000));
   return { [id]: value };
 }
 
-/** Lets both programs meet a key: then they read the ring, as every 30 s. */
+/**
+ * Sends the bridge and worker a payload sealed with the key, so that they reload the keyring now instead of within 30
+ * s.
+ */
 async function meet(key: Record<string, string>): Promise<void> {
   const keys = parseSealKeys(key);
   const sealer = createSealer({ current: () => keys, again: () => Promise.resolve(keys) });
@@ -93,13 +96,13 @@ async function meet(key: Record<string, string>): Promise<void> {
       },
       { kind: 'activity', queue: queues.worker, name: 'evaluate', input: evaluate },
     );
-  // A program that has read its ring less than a second ago does not read it again yet.
+  // Retry, because a component reloads its keyring at most once per second.
   await expect
     .poll(ask, { interval: 500, timeout: 60_000 })
     .toMatchObject([expect.toSatisfy((answer: object) => 'result' in answer), { result: { value: true } }]);
 }
 
-/** Begins a run whose first call is not answered before the recorder releases `/NAME`. */
+/** Starts a run whose first HTTP call blocks until the recorder releases `/NAME`. */
 async function beginHeld(name: string): Promise<DRPlanExecution> {
   await stack.simplePlan(name, [
     http('held', `${recorder.url}/${name}?held`),
@@ -110,7 +113,7 @@ async function beginHeld(name: string): Promise<DRPlanExecution> {
   return stack.until(execution, (now) => keyIdOf(now) !== '');
 }
 
-it('[F17] a new key signs what begins, and runs under the old one go on and are undone', async () => {
+it('seals new runs with a new key, while runs under the old key finish and can be reverted', async () => {
   const old = await beginHeld('rotated');
   const next = nextKey();
   await addKeys(next);
@@ -124,7 +127,7 @@ it('[F17] a new key signs what begins, and runs under the old one go on and are 
   expect((await stack.ended(await stack.revert(ended))).status?.phase).toBe('Succeeded');
 });
 
-it('[F17] a run whose key was taken out waits and says so; with the key it goes on', async () => {
+it('stalls a run whose key was removed, reports why, and resumes when the key is restored', async () => {
   const execution = await beginHeld('keyless');
   const all = await read();
   const id = keyIdOf(execution);
@@ -140,7 +143,7 @@ it('[F17] a run whose key was taken out waits and says so; with the key it goes 
   );
   expect(condition(shown, 'Progressing')).toMatchObject({
     status: 'False',
-    message: expect.stringContaining(`key "${id}", which is not in the ring`),
+    message: expect.stringContaining(`key "${id}", which is not in this component's keyring`),
   });
   expect(recorder.requests).toHaveLength(calls);
   await addKeys({ [id]: taken });

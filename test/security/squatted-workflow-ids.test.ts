@@ -1,6 +1,6 @@
 /**
- * Whoever reaches only Temporal may start workflows under ids that are free, also under those of stages that have not begun,
- * of settlements, and of a run that he has ended. Nobody takes them for parts of the run [F17].
+ * Anyone with access to Temporal can start workflows under unused IDs, including those of stages that have not started,
+ * of settlements, and of a run that they terminated. Drover must not treat these workflows as part of the run.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterId } from '../../api/core/cluster-id.js';
@@ -24,7 +24,7 @@ let replica: Replica;
 beforeAll(async () => {
   stack = await openStack('taken');
   bridge = taskQueues(clusterId(await readClusterUid(stack.kube))).bridge;
-  // It notices soon that a run has ended.
+  // This replica detects quickly that a run has ended.
   replica = await startReplica();
   attacker = await openAttacker(stack.temporal, { installs: false });
   const ask = {
@@ -70,8 +70,8 @@ const forgedStage = {
 } as const;
 const isForged = (execution: DRPlanExecution): boolean => JSON.stringify(execution.status).includes('orged');
 
-describe('[F17] [SEC15] a workflow under a free id of a run', () => {
-  it('moves no status, ends no run and frees no plan', async () => {
+describe('[SEC15] a workflow under one of a run\'s unused IDs', () => {
+  it('cannot update the status, finish the run or release the plan', async () => {
     const { execution, runId, input } = await running('spoken');
     const { run } = input;
     const object = { namespace: run.namespace, name: run.name, uid: run.uid };
@@ -112,7 +112,7 @@ describe('[F17] [SEC15] a workflow under a free id of a run', () => {
     expect((await stack.ended(execution)).status?.phase).toBe('Cancelled');
   });
 
-  it('is not taken for a stage of a run that was ended', async () => {
+  it('is not mistaken for a stage of a terminated run', async () => {
     const { execution, runId } = await running('ended');
     await stack.temporal.workflow.getHandle(runId).terminate('an attacker');
     await attacker.sayFrom(`${runId}/s1`, { status: forgedStage });
@@ -124,7 +124,7 @@ describe('[F17] [SEC15] a workflow under a free id of a run', () => {
     expect(isForged(ended)).toBe(false);
   });
 
-  it('is not followed in place of a run that was ended', async () => {
+  it('is not followed in place of a terminated run', async () => {
     const { execution, runId, input } = await running('replaced');
     await stack.temporal.workflow.getHandle(runId).terminate('an attacker');
     const end = {
@@ -153,7 +153,7 @@ describe('[F17] [SEC15] a workflow under a free id of a run', () => {
     );
   });
 
-  it('with a memo that does not open hides no other from the search for orphans', async () => {
+  it('with an undecodable memo does not hide other workflows from the orphan search', async () => {
     const workflowId = `dr/${replica.cluster}/${stack.namespace}/stranger/00000000`;
     await stack.temporal.workflowService.startWorkflowExecution({
       namespace: stack.temporal.options.namespace,

@@ -1,4 +1,4 @@
-/** What an installation is made of: pinned packages, a bill of materials, and pods that need no privilege. */
+/** Supply chain checks: pinned packages, an SBOM, and unprivileged pods. */
 import { execFile } from 'node:child_process';
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ const documents = async (file: string): Promise<KubeObject[]> =>
   );
 
 describe('packages', () => {
-  it('are pinned by version and digest, all of them [SEC14]', async () => {
+  it('are all pinned by version and digest [SEC14]', async () => {
     const loose = (await readLock()).filter(
       ([, { version, integrity }]) => !version || !integrity?.startsWith('sha512-'),
     );
@@ -40,13 +40,14 @@ describe('packages', () => {
     const scripted = (await readLock()).filter(
       ([, { hasInstallScript, dev }]) => hasInstallScript === true && dev !== true,
     );
-    // protobufjs prints advice in its own, and @swc/core looks for a binary that comes as a package of its own.
+    // The protobufjs script only prints advice, and the @swc/core script only checks for a binary that ships as a
+    // separate package.
     expect(scripted.map(([path]) => path).filter((path) => !/\/(protobufjs|@swc\/core)$/.test(path))).toEqual(
       [],
     );
   });
 
-  it('stand in the bill of materials [SEC14]', async () => {
+  it('are listed in the SBOM [SEC14]', async () => {
     const { stdout } = await run('npm', ['sbom', '--sbom-format', 'cyclonedx'], {
       maxBuffer: 64 * 1024 * 1024,
     });
@@ -78,17 +79,17 @@ const WORKFLOWS = '.github/workflows';
 const readWorkflow = async (file: string): Promise<Workflow> =>
   parse(await readFile(join(WORKFLOWS, file), 'utf8')) as Workflow;
 const stepsOf = ({ jobs }: Workflow) => Object.values(jobs).flatMap(({ steps }) => steps);
-/** What a workflow does, one line a step: the action without its version, or the command. */
+/** Returns one string per step: the action without its version, or the command. */
 const doings = (workflow: Workflow): string[] =>
   stepsOf(workflow).map(({ uses, run: command }) => uses?.split('@', 1)[0] ?? command ?? '');
 
 describe('workflows', () => {
-  it('may read and nothing more, but for the steps of a release and the report of a scan [SEC14]', async () => {
+  it('are read-only, except for the release jobs and the code scan report [SEC14]', async () => {
     const files = await readdir(WORKFLOWS);
     for (const file of files) {
       const workflow = await readWorkflow(file);
       expect(workflow.permissions, file).toEqual({ contents: 'read' });
-      // A pull request of a stranger must not run with the rights of the repository.
+      // A pull request from a fork must not run with the repository's permissions.
       expect(Object.keys(workflow.on), file).not.toContain('pull_request_target');
       for (const [name, { permissions = {} }] of Object.entries(workflow.jobs)) {
         const writes = Object.keys(permissions).filter((scope) => permissions[scope] !== 'read');
@@ -99,13 +100,13 @@ describe('workflows', () => {
         if (uses?.startsWith('actions/checkout@') === true)
           expect(options, file).toMatchObject({ 'persist-credentials': false });
       }
-      // Nothing that somebody else may write stands in a command.
+      // Untrusted input must not be interpolated into a command.
       expect(doings(workflow).join('\n')).not.toMatch(/\$\{\{\s*github\.(event|head_ref|actor)/);
     }
     expect(files).toEqual(expect.arrayContaining(['ci.yaml', 'release.yaml']));
   });
 
-  it('let nothing in and nothing out with a known hole [SEC14]', async () => {
+  it('check for known vulnerabilities in CI and before a release [SEC14]', async () => {
     for (const file of ['ci.yaml', 'release.yaml']) {
       expect(doings(await readWorkflow(file)), file).toContain('npm run audit');
     }
@@ -113,16 +114,16 @@ describe('workflows', () => {
     expect(doings(ci)).toEqual(
       expect.arrayContaining(['npm audit signatures', 'github/codeql-action/analyze']),
     );
-    // Holes are found without a commit.
+    // A scheduled run finds new vulnerabilities even without a commit.
     expect(ci.on).toHaveProperty('schedule');
     const { scripts } = JSON.parse(await readFile('package.json', 'utf8')) as {
       scripts: Record<string, string>;
     };
-    // Development dependencies count too: most of them are bundled into the programs.
+    // Development dependencies count too, because most of them are bundled into the components.
     expect(scripts.audit).toMatch(/^npm audit --audit-level (low|moderate|high)$/);
   });
 
-  it('release an image with its bill of materials and where it comes from, signed without a key [SEC14]', async () => {
+  it('release an image with an SBOM, provenance and a keyless signature [SEC14]', async () => {
     const release = await readWorkflow('release.yaml');
     const done = doings(release);
     const isImage = (command: string): boolean => command.includes('docker buildx bake');
@@ -135,7 +136,7 @@ describe('workflows', () => {
       expect(step?.with).toMatchObject({ 'push-to-registry': true });
       expect(String(step?.with?.['subject-digest'])).toContain('.outputs.digest');
     }
-    // What is known to be bad is not built.
+    // The audit runs first, so that nothing with a known vulnerability is built.
     expect(done.indexOf('npm run audit')).toBeLessThan(done.findIndex(isImage));
     expect(done.indexOf('npm ci')).toBeLessThan(done.indexOf('npm run audit'));
     const isMade = (command: string): boolean => command.includes('npm run release -- ');
@@ -146,7 +147,7 @@ describe('workflows', () => {
     expect(release.jobs.release?.permissions).toMatchObject({ 'id-token': 'write', attestations: 'write' });
   });
 
-  it('use every action by the digest of a commit: a tag can be moved [SEC14]', async () => {
+  it('pin every action to a commit digest, because tags can be moved [SEC14]', async () => {
     for (const file of await readdir(WORKFLOWS)) {
       const used = (await readFile(join(WORKFLOWS, file), 'utf8')).matchAll(/uses: (\S+)(.*)/g);
       for (const [, action, note] of used) {
@@ -158,14 +159,14 @@ describe('workflows', () => {
 });
 
 describe('the image', () => {
-  it('is built on a digest, with the lockfile, and runs as nobody in particular [SEC14]', async () => {
+  it('uses pinned base images and the lockfile, and runs as a non-root user [SEC14]', async () => {
     const lines = (await readFile('deploy/Dockerfile', 'utf8')).split('\n');
     const from = lines.filter((line) => line.startsWith('FROM '));
     expect(from.length).toBeGreaterThan(1);
     const images = from.filter((line) => !/\$\{(BUILD|RUNTIME)_IMAGE\}/.test(line));
     expect(images).toEqual([
       expect.stringMatching(/ node:\S+@sha256:[0-9a-f]{64} AS default-build-image$/),
-      // No shell and no package manager for whoever gets in.
+      // Distroless leaves an intruder no shell or package manager.
       expect.stringMatching(
         / gcr\.io\/distroless\/nodejs\d+-debian\d+:nonroot@sha256:[0-9a-f]{64} AS default-runtime-image$/,
       ),
@@ -173,7 +174,7 @@ describe('the image', () => {
     expect(lines).toContain('ARG BUILD_IMAGE=default-build-image');
     expect(lines).toContain('ARG RUNTIME_IMAGE=default-runtime-image');
     expect(from.at(-1)).toBe('FROM ${RUNTIME_IMAGE}');
-    // An address may serve something else tomorrow.
+    // The content behind a URL can change.
     expect(lines.filter((line) => line.startsWith('ADD '))).toEqual([]);
     expect(lines.some((line) => line.startsWith('RUN npm ci '))).toBe(true);
     const last = lines.slice(lines.lastIndexOf(from.at(-1) ?? ''));
@@ -181,7 +182,7 @@ describe('the image', () => {
     expect(last.findIndex((line) => line.startsWith('USER '))).toBeLessThan(
       last.findIndex((line) => line.startsWith('ENTRYPOINT ')),
     );
-    // What runs first passes signals on, and reaps.
+    // PID 1 forwards signals and reaps zombie processes.
     expect(last.find((line) => line.startsWith('ENTRYPOINT '))).toContain('["/usr/bin/tini", "--", ');
   });
 });
@@ -199,7 +200,7 @@ describe('pods', () => {
   afterAll(() => stack.close());
 
   it.each(['programs/bridge', 'programs/worker', 'terraform/server'])(
-    'of the %s pass the restricted pod security standard [SEC14]',
+    'of %s meet the restricted Pod Security Standard [SEC14]',
     async (program) => {
       const objects = await documents(`deploy/${program}.yaml`);
       const deployment = objects.find(({ kind }) => kind === 'Deployment') as unknown as {
@@ -231,7 +232,7 @@ describe('pods', () => {
     },
   );
 
-  it('reach nothing and are reached by nothing that no policy names [SEC14]', async () => {
+  it('have a default-deny NetworkPolicy for ingress and egress [SEC14]', async () => {
     const policies = (await documents('deploy/programs/network-policy.yaml')) as unknown as {
       metadata: { name: string; namespace: string };
       spec: { podSelector: object; policyTypes: string[]; ingress?: unknown; egress?: unknown };

@@ -1,7 +1,6 @@
-/** Service accounts and users with rights, for tests of who may do what. */
+/** Creates service accounts and grants permissions for authorization tests. */
 import type { KubeClient } from '../../kube/client.js';
 
-/** A rule of a Role. */
 export interface Rule {
   apiGroups: string[];
   resources: string[];
@@ -11,7 +10,7 @@ export interface Rule {
 
 const GROUP = 'rbac.authorization.k8s.io';
 
-/** A service account that may do what the rules say, in its namespace. */
+/** Creates a service account with the given permissions in its namespace. */
 export async function createAccount(
   kube: KubeClient,
   { namespace, name }: { namespace: string; name: string },
@@ -25,7 +24,7 @@ export async function createAccount(
   });
 }
 
-/** Gives a subject rights in a namespace. */
+/** Grants a subject permissions in a namespace. */
 export async function grant(
   kube: KubeClient,
   { namespace, name }: { namespace: string; name: string },

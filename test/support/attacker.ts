@@ -1,4 +1,4 @@
-/** Somebody who reaches only Temporal: reads what is there, starts workflows, and runs a worker of his own. */
+/** An attacker with access only to Temporal, who can read histories, start workflows and run a worker. */
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
@@ -8,22 +8,24 @@ import type { Forged, Forgery, forge, say } from './forger.js';
 import { servers } from './servers.js';
 
 export interface Attacker {
-  /** Asks for things from a workflow of his own under this id. */
+  /** Schedules the forgeries from the attacker's own workflow, started under this ID. */
   forgeFrom(workflowId: string, ...forgeries: Forgery[]): Promise<Forged[]>;
-  /** The same under the name of a workflow type of ours. */
+  /** Like `forgeFrom`, but the workflow uses the name of a Drover workflow type. */
   forgeAs(as: { type: 'drPlacement'; workflowId: string }, ...forgeries: Forgery[]): Promise<Forged[]>;
-  /** Takes a workflow id and ends at once with a result of his choice. */
+  /** Starts a workflow under this ID that completes immediately with the given result. */
   sayFrom(workflowId: string, result: unknown): Promise<void>;
-  /** Takes a workflow id for as long as it is wanted: nobody carries the workflow out. */
+  /** Occupies a workflow ID indefinitely with a workflow that no worker runs. */
   take(workflowId: string): Promise<void>;
-  /** Starts a workflow of somebody else's code; how it ended. */
+  /** Starts a workflow that another worker runs, and returns its result or failure. */
   start(type: string, at: { taskQueue: string; workflowId: string }, argument: unknown): Promise<Forged>;
-  /** The input of a workflow, as everybody may read it in Temporal. */
+  /** Reads a workflow's input from its history, as any Temporal user can. */
   inputOf<T>(workflowId: string): Promise<T>;
   close(): Promise<void>;
 }
 
-/** @param options.installs false: the SDK's runtime is there already, as where a replica runs in this process */
+/**
+ * @param options.installs false if the SDK runtime is already installed, such as when a replica runs in this process
+ */
 export async function openAttacker(
   temporal: Client,
   { installs = true, address = servers.temporal }: { installs?: boolean; address?: string } = {},
@@ -36,7 +38,7 @@ export async function openAttacker(
     connection,
     namespace: servers.temporalNamespace,
     taskQueue,
-    // What is asked for at once may be large, and the client of the tests compresses that.
+    // A batch of forgeries can be large, and the test client compresses large payloads.
     dataConverter: compressingConverter(),
     workflowBundle: await bundleWorkflowCode({
       workflowsPath: fileURLToPath(new URL('./forger.ts', import.meta.url)),
@@ -60,7 +62,7 @@ export async function openAttacker(
       return handle.result().then(
         (result: unknown) => ({ result }),
         (error: Error) => {
-          // The failure of a workflow holds that of its activity.
+          // The workflow failure wraps the activity failure.
           let cause = error as Error & { type?: string };
           while (cause.cause instanceof Error) cause = cause.cause;
           return { failure: cause.type ?? '', message: cause.message };

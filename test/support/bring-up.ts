@@ -1,4 +1,7 @@
-/** Brings up the whole stack as an operator would: real control plane, real Temporal, bridge and worker as processes. */
+/**
+ * Starts the whole stack as an operator would: a real control plane, real Temporal, and the bridge and worker as
+ * processes.
+ */
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,24 +11,25 @@ import { dataPaths } from '../../local/paths.js';
 import { stopProcess } from '../../local/processes.js';
 import { isAlive, readState } from '../../local/state.js';
 
-/** Settings of the programs beside their defaults. */
+/** Environment variables that override the components' defaults. */
 export interface Settings {
   bridge?: Record<string, string | undefined>;
   worker?: Record<string, string>;
 }
 
-// The API server, etcd and Temporal collect garbage more rarely: less CPU for more memory, and tests are short of CPU.
+// Make the API server, etcd and Temporal collect garbage less often. This trades memory for CPU, which the tests are
+// short of.
 process.env.GOGC ??= '300';
 
 const PROGRAMS = ['bridge', 'worker'] as const;
-/** Tests end stages from outside whose attempts are gone, or learn it within a second. */
+/** A short wait is enough: when tests terminate a stage, its attempts have already ended or notice within a second. */
 const SHORT_WAITS = { DROVER_LAST_ATTEMPT: '3s' };
 
-/** In a data dir: this program was started with other settings than the defaults. */
+/** The marker file that records that a component was started with non-default settings. */
 const changedMark = (dataDir: string, program: (typeof PROGRAMS)[number]): string =>
   join(dataDir, `${program}-is-changed`);
 
-/** Starts what does not run in a data dir; what runs is left as it is. */
+/** Starts the data directory's processes that are not running, and leaves the others alone. */
 export async function bringUp(
   dataDir: string,
   { bridge = {}, worker = {} }: Settings = {},
@@ -53,8 +57,8 @@ export async function bringUp(
 }
 
 /**
- * Makes a stack whole whatever has been done to it: what is frozen goes on, what has died is started again, and what was
- * given other settings is started anew with the defaults.
+ * Restores a stack to a healthy default state: resumes frozen processes, restarts dead ones, and restarts those with
+ * overridden settings using the defaults.
  */
 export async function makeWhole(dataDir: string): Promise<void> {
   const processes = (await readState(dataPaths(dataDir).state))?.processes ?? {};

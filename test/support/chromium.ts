@@ -1,4 +1,4 @@
-/** Chromium without a screen: what a reader's browser makes of a page. */
+/** Headless Chromium, for checking how a browser renders a page. */
 import { execFile } from 'node:child_process';
 import { createServer } from 'node:http';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -9,13 +9,17 @@ import { existsSync } from 'node:fs';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
 const LIMIT_MS = 120_000;
-/** Whom the browser itself asks, whatever it is told. */
+/** Hosts that the browser itself contacts regardless of its flags. */
 const OWN = /^(https?:\/\/)?(accounts|clients\d)\.google\.com[:/]|^(https?:\/\/)?update\.googleapis\.com[:/]/;
 
 export interface Chromium {
-  /** The document as it is once its scripts have run, and every address that the page asked the network for. */
+  /** Returns the DOM after its scripts have run, and every address that the page requested. */
   open(url: string): Promise<{ dom: string; asked: string[] }>;
-  /** A picture of the page as PNG. @param size in pixels @param options.wait longest time for the page to be whole, in ms */
+  /**
+   * Saves a PNG screenshot of the page.
+   * @param size in pixels
+   * @param options.wait maximum time for the page to finish rendering, in ms
+   */
   picture(
     url: string,
     file: string,
@@ -24,7 +28,7 @@ export interface Chromium {
   ): Promise<void>;
 }
 
-/** @throws Error of one line that says what to install */
+/** @throws Error with a one-line installation hint if Chromium is not found */
 export function openChromium(): Chromium {
   const program = NAMES.flatMap((name) =>
     (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name)),
@@ -35,7 +39,7 @@ export function openChromium(): Chromium {
     async open(url) {
       const witness = await startWitness();
       try {
-        // What is on this machine would pass by otherwise; pages that a test serves itself do.
+        // Loopback bypasses the proxy by default. Only the host that serves the page under test should.
         const { origin, host } = new URL(url);
         const bypass = ['<-loopback>', ...(origin === 'null' ? [] : [host])].join(';');
         const args = [
@@ -53,7 +57,7 @@ export function openChromium(): Chromium {
       const args = [`--screenshot=${file}`, `--window-size=${width},${height}`, '--hide-scrollbars'];
       if (dark) args.push('--force-dark-mode', '--blink-settings=preferredColorScheme=0');
       else args.push('--blink-settings=preferredColorScheme=1');
-      // Without a budget the picture is taken before the scripts of the page have drawn anything.
+      // Without a time budget, the screenshot is taken before the page's scripts have drawn anything.
       await run(program, [...args, `--virtual-time-budget=${wait}`, `--timeout=${wait}`, url]);
     },
   };
@@ -63,7 +67,7 @@ async function run(program: string, args: readonly string[]): Promise<string> {
   const profile = await mkdtemp(join(tmpdir(), 'drover-chromium-'));
   const quiet = [
     ...['--headless=new', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--no-first-run'],
-    // Nothing but what the page asks for.
+    // Disable all traffic that the page does not request.
     ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
     ...['--disable-default-apps', '--disable-extensions', '--disable-domain-reliability'],
     ...[
@@ -85,7 +89,7 @@ async function run(program: string, args: readonly string[]): Promise<string> {
   }
 }
 
-/** A proxy that writes down what it is asked for, and gives nothing. */
+/** Starts a proxy that records every request and responds with 502. */
 async function startWitness(): Promise<{ port: number; asked: string[]; close(): void }> {
   const asked: string[] = [];
   const server = createServer((request, response) => {

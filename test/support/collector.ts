@@ -1,9 +1,8 @@
-/** A collector of traces outside of everything under test: takes OTLP over HTTP in JSON and keeps the spans. */
+/** A trace collector, independent of the code under test, that accepts OTLP/HTTP JSON and stores the spans. */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { gunzipSync } from 'node:zlib';
 
-/** A span as it came. */
 export interface CollectedSpan {
   traceId: string;
   spanId: string;
@@ -13,17 +12,17 @@ export interface CollectedSpan {
   startTimeUnixNano: string;
   endTimeUnixNano: string;
   attributes: Record<string, string | number | boolean>;
-  /** 2: failed. */
+  /** The OTLP status code, where 2 means error. */
   status: number;
   events: unknown[];
-  /** `service.name` of the program that has sent it. */
+  /** The `service.name` of the component that sent the span. */
   service: string;
 }
 
 export interface Collector {
   url: string;
   spans: CollectedSpan[];
-  /** All that came, as text. */
+  /** Returns all received request bodies as text. */
   raw: () => string;
   close(): Promise<void>;
 }
@@ -33,7 +32,7 @@ interface Attribute {
   value: { stringValue?: string; intValue?: number | string; boolValue?: boolean; doubleValue?: number };
 }
 
-/** The JSON of OTLP, as far as it is read here. */
+/** The subset of OTLP JSON that this file reads. */
 interface Exported {
   resourceSpans: {
     resource: { attributes: Attribute[] };
@@ -46,7 +45,7 @@ interface Exported {
   }[];
 }
 
-/** Starts one on loopback. */
+/** Starts a collector on loopback. */
 export async function startCollector(): Promise<Collector> {
   const spans: CollectedSpan[] = [];
   const bodies: string[] = [];

@@ -1,18 +1,18 @@
-/** The command line as a person uses it: its own process, against the stack of this file. */
+/** Runs the CLI as a user would, in a separate process against this test file's stack. */
 import { spawn } from 'node:child_process';
 import { servers } from './servers.js';
 
-/** How a command ended, and what it wrote. */
+/** A command's exit code and output. */
 export interface Ended {
   code: number | null;
   out: string;
   err: string;
 }
 
-/** Runs a command to its end. */
+/** Runs a command and waits for it to exit. */
 export const drover = (...args: string[]): Promise<Ended> => droverIn(servers.dataDir, ...args);
 
-/** Runs a command for another data dir. */
+/** Runs a command against another data directory. */
 export function droverIn(dataDir: string, ...args: string[]): Promise<Ended> {
   const child = spawn(process.execPath, ['bin/drover.js', ...args, '--data-dir', dataDir], {
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -1,4 +1,4 @@
-/** Workflow code of an attacker, who runs a worker of his own: asks for whatever it is told to, under an id of his choice. */
+/** Workflow code for the attacker's worker. It schedules whatever it is given, under any workflow ID. */
 import {
   ActivityCancellationType,
   ActivityFailure,
@@ -8,19 +8,19 @@ import {
 } from '@temporalio/workflow';
 import type { ApplicationFailure } from '@temporalio/workflow';
 
-/** Something to ask for: an activity of Drover's, or a child of a workflow type of Drover's. */
+/** A Drover activity or child workflow to schedule. */
 export type Forgery =
   | { kind: 'activity'; queue: string; name: string; input: unknown }
   | { kind: 'child'; queue: string; type: string; workflowId: string; input: unknown };
 
-/** What became of it. */
+/** The result or failure of a forgery. */
 export type Forged = { result: unknown } | { failure: string; message: string };
 
 export function forge(forgeries: readonly Forgery[]): Promise<Forged[]> {
   return Promise.all(forgeries.map(ask));
 }
 
-/** Ends at once with what it was given, as its result. */
+/** Completes immediately with its argument as the result. */
 export const say = (result: unknown): Promise<unknown> => Promise.resolve(result);
 
 async function ask(forgery: Forgery): Promise<Forged> {
@@ -44,5 +44,5 @@ async function ask(forgery: Forgery): Promise<Forged> {
   }
 }
 
-/** A type is only a name: anybody may use ours on a queue of their own. */
+/** A workflow type is only a name, so anyone can use a Drover type on their own task queue. */
 export const drPlacement: typeof forge = (forgeries) => forge(forgeries);

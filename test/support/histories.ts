@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 
-/** Everything readable in the histories of a run and its children, as one text: strings, and bytes as Latin-1. */
+/** Returns all strings, and all bytes as Latin-1, from the histories of a run and its children as one text. */
 export async function historyTexts(client: Client, workflowId: string): Promise<string> {
   const texts: string[] = [];
   const visit = (value: unknown): void => {

@@ -1,4 +1,4 @@
-/** How much of Temporal's limits the histories of a run take. */
+/** Measures a run's histories against Temporal's limits. */
 import type { Client } from '@temporalio/client';
 import { historyPages } from '../../client/runs/history-pages.js';
 import type { HistoryEvent } from '../../client/runs/history-pages.js';
@@ -7,15 +7,15 @@ import { rollbackWorkflowId, stageWorkflowId } from '../../workflows/plan/contra
 export interface HistorySize {
   workflowId: string;
   events: number;
-  /** As Temporal counts them. */
+  /** The history size as Temporal counts it. */
   bytes: number;
-  /** Of one input or result. */
+  /** The largest single input or result. */
   largestPayload: number;
-  /** Of all commands of one workflow task, which go in one message. */
+  /** The largest total size of one workflow task's commands, which are sent in one message. */
   largestMessage: number;
 }
 
-/** Sizes of the histories of a run and of its stages, undone or not. */
+/** Returns the history sizes of a run, its stages and their rollbacks. */
 export async function historySizes(
   client: Client,
   workflowId: string,
@@ -60,7 +60,7 @@ async function sizeOf(client: Client, workflowId: string): Promise<HistorySize> 
   return size;
 }
 
-/** What a command has beside its input. */
+/** The overhead of a command in addition to its input. */
 const COMMAND_BYTES = 300;
 
 const payloadsOf = (event: HistoryEvent): number =>

@@ -1,6 +1,6 @@
 /**
- * Test runs that are cut short leave servers behind. All that a run puts on the disk and all servers that it starts are in
- * a folder of its own that names its process, so that the next run can end them.
+ * An interrupted test run leaves servers behind. Each run keeps its files and server records in its own directory,
+ * which identifies the owning process, so that the next run can stop those servers.
  */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ interface Owner {
   identity: string | undefined;
 }
 
-/** Makes the folder of this run. */
+/** Creates this test run's directory. */
 export async function makeRoot(parent = tmpdir()): Promise<string> {
   const root = await mkdtemp(join(parent, PREFIX));
   const owner: Owner = { pid: process.pid, identity: await processIdentity(process.pid) };
@@ -26,24 +26,28 @@ export async function makeRoot(parent = tmpdir()): Promise<string> {
   return root;
 }
 
-/** Ends every server of a run and removes its folder. */
+/** Stops all servers of a test run and removes its directory. */
 export async function removeRoot(root: string): Promise<void> {
   const files = await readdir(root, { recursive: true });
   const dataDirs = files
     .filter((file) => basename(file) === 'state.json')
     .map((file) => join(root, dirname(file)))
-    // A further cluster goes down with its data dir. Two at once would collide at its state, and leave servers running.
+    // An additional cluster stops with its parent data directory. Stopping both at once would race on its state file
+    // and leave servers running.
     .filter((dataDir) => basename(dirname(dataDir)) !== 'clusters');
   await Promise.all(
     dataDirs.map((dataDir) =>
       down({ dataDir, progress: () => undefined, graceMs: 2000 }).catch(() => undefined),
     ),
   );
-  // What cannot be removed, as a file system that is mounted there, is no reason not to go on.
+  // Continue even if something cannot be removed, such as a mounted file system.
   await rm(root, { recursive: true, force: true, maxRetries: 5 }).catch(() => undefined);
 }
 
-/** Removes what runs have left that are gone. @returns how many there were */
+/**
+ * Cleans up after test runs whose process has exited.
+ * @returns the number of such runs
+ */
 export async function removeLeftovers(parent = tmpdir()): Promise<number> {
   const roots = (await readdir(parent)).filter((name) => name.startsWith(PREFIX));
   const dead = await Promise.all(
@@ -62,9 +66,9 @@ export async function removeLeftovers(parent = tmpdir()): Promise<number> {
 }
 
 /**
- * Records a server that a test has started by itself.
+ * Records a server that a test started itself, so that cleanup can stop it.
  *
- * @param folder of its own, in the temporary folder
+ * @param folder the server's own directory, inside the temporary directory
  */
 export async function recordServer(folder: string, name: ProcessName, record: ProcessRecord): Promise<void> {
   const state: State = {

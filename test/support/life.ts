@@ -1,6 +1,6 @@
 /**
- * Calls handlers of actions directly, against a real API server: for tests of what an attempt does to objects, where
- * the run around it does not matter.
+ * Calls action handlers directly against a real API server, to test what an attempt does to objects without a
+ * surrounding run.
  */
 import { randomUUID } from 'node:crypto';
 import { KubeConfig } from '@kubernetes/client-node';
@@ -20,17 +20,17 @@ import type { KubeObject } from '../../kube/object.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
 import type { ActionTask, PriorRef } from '../../workflows/plan/contract-tasks.js';
 
-/** Seals what actions keep. */
+/** Seals the data that actions store. */
 const sealer = ownSealer();
 
-/** A client for a kubeconfig file. */
+/** Creates a client from a kubeconfig file. */
 export function connect(kubeconfig: string): KubeClient {
   const config = new KubeConfig();
   config.loadFromFile(kubeconfig);
   return createKubeClient(config);
 }
 
-/** A namespace of its own, with an execution in it that owns what is recorded. */
+/** A dedicated namespace with an execution that owns the data that actions record. */
 export interface Bench {
   kube: KubeClient;
   namespace: string;
@@ -41,7 +41,7 @@ export interface Bench {
 export async function openBench(kubeconfig: string): Promise<Bench> {
   const kube = connect(kubeconfig);
   const namespace = `actions-${randomUUID().slice(0, 8)}`;
-  // The execution is only the owner of what actions keep: its plan does not exist, which admission would refuse.
+  // Disable admission, which would reject the execution: it exists only as an owner, and its plan does not exist.
   await kube.create({
     apiVersion: 'v1',
     kind: 'Namespace',
@@ -62,7 +62,7 @@ export async function openBench(kubeconfig: string): Promise<Bench> {
     operation: 'Execute',
     runMode: 'Planned',
     snapshot: { name: 'none', namespace, digest: '', parts: 0 },
-    // Handlers are called as for a task that is vouched for: of the seal they read the key alone.
+    // Handlers assume that the task is already verified, and read only the key ID from the seal.
     seal: `${sealer.keyId()}.`,
   };
   return {
@@ -79,13 +79,13 @@ const SILENT = pino({ level: 'silent' });
 const ORDINARY_TIMEOUT_MS = 30_000;
 let lastAction = 0;
 
-/** One action through its whole life. */
+/** Drives one action through its lifecycle. */
 export interface Life {
   run(round?: number): Promise<AttemptResult>;
   capture(): Promise<void>;
   undo(): Promise<AttemptResult>;
   settle(): Promise<AttemptResult>;
-  /** Attempt that `run` would get, for tests that cut it. */
+  /** Returns the attempt that `run` would use, for tests that interrupt it. */
   attempt(options?: Partial<Attempt>): Attempt;
   prior(): PriorRef | undefined;
 }
@@ -98,7 +98,10 @@ export function startLife(
     timeoutMs?: number;
     params?: Record<string, string | number | boolean>;
     kube?: KubeClient;
-    /** Name of the action: those of one name are one action, in one run after the other. Default: one of its own. */
+    /**
+     * The action's name. Drivers with the same name represent the same action in successive runs. Defaults to a unique
+     * name.
+     */
     name?: string;
   } = {},
 ): Life {

@@ -1,4 +1,4 @@
-/** Workflow code: one action through capture, attempts and settle, without the run around it. */
+/** Workflow code that runs one action through capture, attempts and settle, without a surrounding run. */
 import type { ActionOutcome } from '../../workflows/plan/contract-tasks.js';
 import { executeAction } from '../../workflows/plan/action.js';
 import type { SeriesSetup } from '../../workflows/plan/series.js';

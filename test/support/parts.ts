@@ -1,4 +1,4 @@
-/** Takes parts of the stack away and brings them back, as a crash and an operator would. */
+/** Kills and restarts components of the stack, to simulate a crash and an operator's recovery. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Endpoints } from '../../local/endpoints.js';
@@ -9,10 +9,10 @@ import { bringUp, makeWhole } from './bring-up.js';
 import { servers } from './servers.js';
 
 /**
- * Starts again what has died: the same call an operator makes.
+ * Restarts dead components with the same call that an operator would make.
  *
- * @param bridge settings of the bridge, if it is the bridge that has died
- * @param worker settings of the worker, likewise
+ * @param bridge settings for the bridge, if it is restarted
+ * @param worker settings for the worker, if it is restarted
  */
 export async function heal(
   bridge: Record<string, string | undefined> = {},
@@ -21,21 +21,21 @@ export async function heal(
   await bringUp(servers.dataDir, { bridge, worker });
 }
 
-/** For `afterEach` of tests that kill: what one that fails has left does not fail the next one too. */
+/** Use in `afterEach` of tests that kill components, so that one failed test does not fail the next. */
 export const mend = (): Promise<void> => makeWhole(servers.dataDir);
 
-/** Kills parts of the stack, with no chance to say goodbye. */
+/** Kills components of the stack with SIGKILL. */
 export async function kill(...names: ('apiserver' | 'bridge' | 'worker')[]): Promise<void> {
   const file = join(servers.dataDir, 'endpoints.json');
   const { pids } = JSON.parse(await readFile(file, 'utf8')) as Endpoints;
   for (const name of names) {
     const pid = pids[name];
-    if (pid === null || pid === undefined) throw new Error(`${name} does not run`);
+    if (pid === null || pid === undefined) throw new Error(`${name} is not running`);
     process.kill(pid, 'SIGKILL');
   }
 }
 
-/** Ends a program of the stack, and waits until it is gone. */
+/** Stops a component of the stack and waits for it to exit. */
 export async function stop(name: 'bridge' | 'worker' | 'server'): Promise<void> {
   await stopProcess((await readState(dataPaths(servers.dataDir).state))?.processes[name], 0);
 }

@@ -1,11 +1,10 @@
 /**
- * An HTTP endpoint outside of everything under test that counts what reaches it: by idempotency key, so that an effect
- * that happened twice is seen.
+ * An HTTP endpoint, independent of the code under test, that records requests. It counts them by idempotency key, so
+ * that a duplicated effect is detected.
  */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** A request that came. */
 export interface RecordedRequest {
   method: string;
   path: string;
@@ -13,30 +12,34 @@ export interface RecordedRequest {
   key: string | undefined;
   headers: Record<string, string | string[] | undefined>;
   body: string;
-  /** Whether the client went away before the answer. */
+  /** Whether the client disconnected before the response. */
   aborted: boolean;
-  /** Paths of the requests that were under way when it came. */
+  /** The paths of the requests that were in flight when this one arrived. */
   beside: string[];
 }
 
 export interface Recorder {
   url: string;
   requests: RecordedRequest[];
-  /** Requests of a path. */
+  /** Returns the requests for a path. */
   of(path: string): RecordedRequest[];
-  /** Effects of a path: requests with the same key are one effect. */
+  /** Counts the effects for a path. Requests with the same idempotency key are one effect. */
   effects(path: string): number;
-  /** Answers the requests of a path that are held, and those that come. */
+  /** Responds to the held requests for a path, and stops holding later ones. */
   release(path: string): void;
   close(): Promise<void>;
 }
 
 /**
- * Paths steer the answer: `?status=503`, `?delay=2000` (milliseconds before the answer), `?fail=2` (the first two
- * requests of the path answer 503), `?body=text`, `?location=URL`, `?retryAfter=2` (headers of the answer),
- * `?length=3000000&of=x` (an answer of so many characters), `?echo=authorization` (a header of the request as the answer),
- * `?together=20` (no answer before so many requests that ask for that are under way), `?held` (no answer before
- * {@link Recorder.release}).
+ * Starts a recorder. Query parameters control the response:
+ * - `status=503`, `body=text`: the status and body
+ * - `location=URL`, `retryAfter=2`: response headers
+ * - `delay=2000`: milliseconds before responding
+ * - `fail=2`: the first two requests for the path get a 503
+ * - `length=3000000&of=x`: a body of that many characters
+ * - `echo=authorization`: a request header as the body
+ * - `together=20`: no response until that many such requests are in flight
+ * - `held`: no response until {@link Recorder.release}
  */
 export async function startRecorder(): Promise<Recorder> {
   const requests: RecordedRequest[] = [];

@@ -1,4 +1,7 @@
-/** Beacon: a small kind of entity, which shows what the bridge does for any. It watches a ConfigMap and shows its level. */
+/**
+ * Beacon is a minimal long-lived kind for testing the bridge's generic support for such kinds. It watches a ConfigMap
+ * and reports its level.
+ */
 import { z } from 'zod';
 import type { KindDescriptor } from '../../../api/core/kind-descriptor.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
@@ -69,7 +72,7 @@ export type Beacon = Cacheable & {
 export const levelsOf = (services: Pick<Services, 'cache'>): Informer =>
   services.cache({ apiVersion: 'v1', kind: 'ConfigMap', labelSelector: `${BEACON_GROUP}/level` });
 
-/** The row of Beacon. */
+/** Creates the Beacon controller. */
 export function beaconRow(services: Services): Row {
   const { cluster, writer } = services;
   const cache = services.cache<Beacon>({ apiVersion: BEACON_API, kind: 'Beacon' });

@@ -4,9 +4,9 @@ import type { EntityEnd, EntityInput } from '../../../workflows/core/contract-en
 
 export interface BeaconSpec {
   colour: string;
-  /** ConfigMap whose level it shows. */
+  /** The ConfigMap whose level the Beacon reports. */
   watches: string;
-  /** Level at which it ends by itself. */
+  /** The level at which the Beacon ends on its own. */
   endsAt?: string | undefined;
 }
 
@@ -16,7 +16,7 @@ export interface BeaconUpdate {
   level?: string;
   observedGeneration?: number;
   requestedBy?: string;
-  /** How often it has continued as new. */
+  /** The number of times that the workflow has continued as new. */
   turns?: number;
   runId?: string;
 }
@@ -29,7 +29,7 @@ const { readLevel } = proxyActivities<BeaconActivities>({
   startToCloseTimeout: '10s',
   cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
 });
-/** So few that a test sees it continue as new. */
+/** Low enough for a test to see the workflow continue as new. */
 const MAX_EVENTS = 60;
 
 export async function beacon(input: EntityInput<BeaconSpec, { turns: number }>): Promise<EntityEnd> {
