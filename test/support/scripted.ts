@@ -1,6 +1,6 @@
 /**
- * A worker on the real Temporal server whose activities follow a script: for tests of order, failure, cancel and undo,
- * where it matters what the workflow does with an outcome and not how the outcome came about.
+ * A worker on the real Temporal server whose activities follow a script. Use it to test ordering, failure, cancellation
+ * and undo, where only the workflow's handling of an outcome matters.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -35,9 +35,9 @@ import type { FinishUpdate, MirrorUpdate, StageUpdate } from '../../workflows/pl
 import type { BridgeActivities, NestedState } from '../../workflows/plan/contract-bridge.js';
 
 /**
- * What an action does: an outcome, or a function of the attempt. Unnamed actions succeed. `decide NAME` is what is
- * decided before a step of the workflow's own, `targets NAME` the clusters of an action per cluster, whose parts are
- * named `NAME@CLUSTER`.
+ * Maps an action's name to its outcome, or to a function of the attempt. Unlisted actions succeed. `decide NAME` is the
+ * decision before a step that the workflow runs itself. `targets NAME` lists the clusters of a per-cluster action,
+ * whose parts are named `NAME@CLUSTER`.
  */
 export type Script = Record<
   string,
@@ -48,20 +48,20 @@ export type Script = Record<
   | ((task: ActionTask) => Promise<Partial<ActionOutcome>>)
 >;
 
-/** What happened, in order. */
+/** The events of a run, in order. */
 export interface Recording {
   events: string[];
   mirrors: MirrorUpdate[];
-  /** What the bridge answers to a mirror. */
+  /** The bridge's response to a mirror update. */
   pace?: MirrorPace;
   finish?: FinishUpdate;
 }
 
 export interface ScriptedWorker {
   client: Client;
-  /** Of the runs that it carries on. */
+  /** The cluster ID of the runs that this worker executes. */
   cluster: string;
-  /** What their activities follow, by uid. */
+  /** The script and recording of each run, by UID. */
   scripts: Map<string, { script: Script; recording: Recording }>;
   /** Signals any workflow, such as a stage of a run. */
   signal(workflowId: string, name: string, argument: unknown): Promise<void>;
@@ -75,7 +75,7 @@ export interface ScriptedRun {
   result(): Promise<RunResult & { stages: StageStatus[] }>;
 }
 
-/** Bounds of scripted runs. */
+/** The time limits of scripted runs. */
 export const BOUNDS = { undoStepMs: 60_000, settleMs: 60_000, pauseReminderMs: 500, lastAttemptMs: 500 };
 
 const DEFAULTS = {
@@ -91,7 +91,7 @@ const DEFAULTS = {
 
 let installed = false;
 
-/** Lets the workers of this process speak of errors only. */
+/** Makes the workers in this process log only errors. */
 export function quietWorkers(): void {
   if (installed) return;
   Runtime.install({ logger: new DefaultLogger('ERROR') });
@@ -99,10 +99,10 @@ export function quietWorkers(): void {
 }
 
 /**
- * Starts a worker.
+ * Starts a scripted worker.
  *
- * @param options.build the build that it is; default: it has no name
- * @param options.beside another one, whose runs it carries on too
+ * @param options.build the worker's build; unversioned by default
+ * @param options.beside another scripted worker whose runs this one also executes
  */
 export async function startScriptedWorker(
   address: string,
@@ -174,7 +174,7 @@ export async function startScriptedWorker(
         retryCount: 0,
       });
     },
-    // What counts as the bridge's is a matter of the real activity: see test/security/forged-runs.test.ts.
+    // Accepts everything. test/security/forged-runs.test.ts covers the real verification.
     vouch: () => Promise.resolve({ kind: 'vouched' }),
     evaluate: (task): Promise<EvaluateOutcome> =>
       Promise.resolve(
@@ -187,7 +187,7 @@ export async function startScriptedWorker(
       const label = look.task.direction === 'undo' ? `undo ${look.task.name}` : look.task.name;
       recording.events.push(`look ${label}${look.stop === true ? ' stop' : ''}`);
       const step = script[`look ${label}`];
-      if (typeof step !== 'function') throw new Error(`no look at ${label}`);
+      if (typeof step !== 'function') throw new Error(`the script has no "look ${label}" step`);
       return (await step(look as unknown as ActionTask)) as unknown as NestedState;
     },
     mirror: (said) => {
@@ -283,7 +283,7 @@ export async function startScriptedWorker(
   };
 }
 
-/** Lays an update over what is known, as status does. */
+/** Merges an update into the known stage status, as the bridge does. */
 function merged(known: StageStatus | undefined, update: StageUpdate): StageStatus {
   const workflows = [...(known?.workflowExecutions ?? [])];
   for (const change of update.changes ?? []) {
@@ -309,7 +309,7 @@ export const action = (name: string, extra: Partial<ActionInput> = {}): ActionIn
   ...extra,
 });
 
-/** A workflow of a scripted run; strings are actions with defaults. */
+/** A workflow of a scripted run. A string stands for an action with default settings. */
 export const workflow = (
   actions: (string | ActionInput)[],
   extra: Partial<WorkflowInput> = {},
@@ -320,7 +320,7 @@ export const workflow = (
   ...extra,
 });
 
-/** Stages of a scripted run, numbered by their place. */
+/** The stages of a scripted run, indexed by position. */
 export const stages = (...list: (Partial<StageInput> & { name: string })[]): StageInput[] =>
   list.map((stage, index) => ({
     index,
@@ -331,7 +331,7 @@ export const stages = (...list: (Partial<StageInput> & { name: string })[]): Sta
     ...stage,
   }));
 
-/** Waits until a run has recorded an event; says what it has recorded when it never does. */
+/** Waits until a run has recorded an event. The timeout error shows the events recorded so far. */
 export async function until(run: ScriptedRun, event: string): Promise<void> {
   await poll(
     () => run.recording.events,
@@ -340,7 +340,7 @@ export async function until(run: ScriptedRun, event: string): Promise<void> {
   );
 }
 
-/** Waits in an activity until it is cancelled or the time is over, as a well-behaved handler does. */
+/** Blocks an activity until it is cancelled or `ms` elapses, heartbeating as a well-behaved handler does. */
 export async function untilCancelled(ms = 30_000): Promise<Partial<ActionOutcome>> {
   const context = Context.current();
   const beat = setInterval(() => {
@@ -358,7 +358,7 @@ export async function untilCancelled(ms = 30_000): Promise<Partial<ActionOutcome
   }
 }
 
-/** Phases of all items, as `stage=Phase(workflow=Phase(action=Phase,…),…)`. */
+/** Formats the phases of all items as `stage=Phase(Phase:action=Phase,… | …)`, with one group per workflow. */
 export const phasesOf = (list: readonly StageStatus[]): string[] =>
   list.map(
     (stage) =>

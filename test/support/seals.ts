@@ -1,4 +1,4 @@
-/** Seals for tests: those of the stack, and what a bridge would seal of a task. */
+/** Seal helpers for tests: the stack's sealer, and functions that seal runs and tasks as the bridge does. */
 import { createSealer, parseSealKeys } from '../../api/core/seal.js';
 import type { Sealer } from '../../api/core/seal.js';
 import { dataPaths } from '../../local/paths.js';
@@ -10,22 +10,22 @@ import { servers } from './servers.js';
 
 export { ownSealer } from '../../activities/core/testing/own-sealer.js';
 
-/** File of the ring that bridge and worker of the stack hold. */
+/** The keyring file of the stack's bridge and worker. */
 export const stackRingFile = (): string => dataPaths(servers.dataDir).sealRing;
 
-/** Seals as bridge and worker of the stack do. */
+/** Returns a sealer with the same keys as the stack's bridge and worker. */
 export async function stackSealer(): Promise<Sealer> {
   const keys = parseSealKeys(await readEntries(stackRingFile()));
   return createSealer({ current: () => keys, again: () => Promise.resolve(keys) });
 }
 
-/** A run as the bridge seals it for a workflow. */
+/** Seals a run for a workflow, as the bridge does. */
 export function sealRun(sealer: Sealer, identity: RunIdentity, workflowId: string): RunIdentity {
   const run = { ...identity, workflowId };
   return { ...run, seal: sealer.seal('run', sealedRun(run)) };
 }
 
-/** A task of a run as the bridge seals it for a workflow: one that is carried out, or a step of a revert. */
+/** Seals a forward task or a revert step for a workflow, as the bridge does. */
 export function sealTask(sealer: Sealer, task: ActionTask, workflowId: string): ActionTask {
   const isUndo = task.direction === 'undo';
   const run = sealRun(sealer, { ...task.run, ...(isUndo && { operation: 'Revert' }) }, workflowId);

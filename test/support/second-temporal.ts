@@ -1,4 +1,4 @@
-/** One more Temporal server, with nothing in it: what a bridge meets that was connected to the wrong one. */
+/** A second, empty Temporal server, for testing a bridge that is connected to the wrong one. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * The servers of the worker process that runs this test file. Every worker has a stack of its own, which is whole when a
- * file begins (`whole-stack.ts`): so files run side by side, and what one of them kills, freezes or changes does not reach
+ * The servers of the Vitest worker that runs this test file. Each worker has its own stack, which is reset before each
+ * file (`whole-stack.ts`). Files can therefore run in parallel, and what one kills, freezes or changes does not affect
  * another.
  */
 import { readFile } from 'node:fs/promises';
@@ -10,10 +10,10 @@ import type { Endpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
 import { makeWhole } from './bring-up.js';
 
-/** What is needed to reach a stack. */
+/** Connection details of a stack. */
 export interface Servers {
   dataDir: string;
-  /** File of an administrator. */
+  /** Path of an administrator's kubeconfig. */
   kubeconfig: string;
   /** Address of Temporal. */
   temporal: string;
@@ -24,7 +24,7 @@ export interface Servers {
 async function open(): Promise<Servers> {
   const { root, dataDir: given } = inject('stacks');
   const dataDir = given ?? join(root, `stack-${process.env.VITEST_POOL_ID ?? '1'}`);
-  // What tests put into the temporary folder goes with the run.
+  // Temporary files that tests create are removed with the run's directory.
   process.env.TMPDIR = root;
   if (given === undefined) await makeWhole(dataDir);
   const endpoints = JSON.parse(await readFile(dataPaths(dataDir).endpoints, 'utf8')) as Endpoints;
@@ -32,10 +32,10 @@ async function open(): Promise<Servers> {
   return { dataDir, kubeconfig: dataPaths(dataDir).kubeconfig, temporal, temporalNamespace, endpoints };
 }
 
-/** Of this worker; {@link renewServers} has filled it before the first line of a test file. */
+/** This worker's servers. {@link renewServers} fills the object in before a test file starts. */
 export const servers = {} as Servers;
 
-/** Makes the stack whole for the next file: the files of a worker share their modules. */
+/** Resets the stack for the next file. The object is updated in place, because a worker's files share their modules. */
 export async function renewServers(): Promise<void> {
   Object.assign(servers, await open());
 }

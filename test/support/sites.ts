@@ -1,6 +1,6 @@
 /**
- * Member clusters of Clusternet, and what can be deployed to them: for tests of actions on its kinds. Names carry the
- * run's own id, so that runs do not meet.
+ * Clusternet member clusters and the feeds that can be deployed to them, for tests of Clusternet actions. Names include
+ * a random ID, so that test runs do not collide.
  */
 import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
@@ -11,11 +11,11 @@ import type { KubeObject } from '../../kube/object.js';
 export const APPS = 'apps.clusternet.io/v1alpha1';
 const CLUSTERS = 'clusters.clusternet.io/v1beta1';
 const CLUSTER_ID = 'clusters.clusternet.io/cluster-id';
-/** Annotations that steer the simulator. */
+/** Annotations that control the simulator. */
 export const FAIL = 'sim.drover.dev/fail';
 const NOT_READY = 'sim.drover.dev/not-ready';
 
-/** A source of Subscriptions. */
+/** A feed of a Subscription. */
 export interface SiteFeed {
   apiVersion: string;
   kind: string;
@@ -23,25 +23,25 @@ export interface SiteFeed {
   namespace: string;
 }
 
-/** Member clusters that a test has for itself. */
+/** Member clusters dedicated to one test. */
 export interface Sites {
   id: string;
   namespaceOf(site: string): string;
   /** `namespace/name`, as Clusternet writes bindings. */
   bindingOf(site: string): string;
   clusterIdOf(site: string): string;
-  /** A selector of some of the sites. */
+  /** Returns a cluster selector for the given sites. */
   affinity(...sites: string[]): Record<string, unknown>;
   /** A ConfigMap that can be deployed. */
   feed(name: string): SiteFeed;
   add(site: string): Promise<void>;
-  /** Takes a cluster away, as when it is unregistered. */
+  /** Removes a cluster, as if it were unregistered. */
   remove(site: string): Promise<void>;
-  /** Deployments to a site fail with this reason; null: they do not. */
+  /** Makes deployments to a site fail with this reason, or succeed again if it is null. */
   fail(site: string, reason: string | null): Promise<void>;
-  /** Whether Clusternet hears from a site. */
+  /** Sets whether Clusternet receives a site's heartbeats. */
   reach(site: string, reachable: boolean): Promise<void>;
-  /** What a site is told to run: data of ConfigMaps by name. */
+  /** Returns the data of the ConfigMaps that are deployed to a site, by name. */
   deployed(site: string): Promise<Record<string, unknown>>;
   close(): Promise<void>;
 }
@@ -72,7 +72,7 @@ export const configMapManifest = (id: string, name: string): KubeObject => ({
   },
 });
 
-/** Brings up member clusters and the sources `feeds`. */
+/** Creates the member clusters and the feeds. */
 export async function openSites(
   kube: KubeClient,
   options: { sites: string[]; feeds: string[] },

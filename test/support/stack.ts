@@ -1,4 +1,4 @@
-/** What an end-to-end test needs of the running stack: objects in, phases out. */
+/** Helpers for end-to-end tests that create objects in the running stack and wait for their phases. */
 import { randomBytes } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import { parseAllDocuments } from 'yaml';
@@ -26,14 +26,14 @@ export { poll };
 export interface Stack {
   kube: KubeClient;
   temporal: Client;
-  /** A namespace of this file's own. */
+  /** A namespace dedicated to this test file. */
   namespace: string;
   apply(yaml: string): Promise<void>;
   create<T = KubeObject>(object: unknown): Promise<T>;
   workflow(name: string, spec: DRWorkflowSpec): Promise<DRWorkflow>;
   /** Creates a plan and waits until it is Ready. */
   plan(name: string, spec: DRPlanSpec): Promise<DRPlan>;
-  /** A plan of one stage with one workflow of these actions. */
+  /** Creates a plan with one stage and one workflow that has these actions. */
   simplePlan(
     name: string,
     actions: Action[],
@@ -43,7 +43,7 @@ export interface Stack {
   revert(execution: DRPlanExecution, spec?: Partial<DRPlanExecutionSpec>): Promise<DRPlanExecution>;
   get(execution: DRPlanExecution): Promise<DRPlanExecution>;
   getPlan(name: string): Promise<DRPlan>;
-  /** Waits until the execution shows what is asked for. */
+  /** Waits until the execution satisfies the predicate. */
   until(
     execution: DRPlanExecution,
     what: (now: DRPlanExecution) => boolean,
@@ -57,11 +57,11 @@ export interface Stack {
 export const unique = (prefix: string): string => `${prefix}-${randomBytes(4).toString('hex')}`;
 
 /**
- * Opens the stack with a namespace of its own.
+ * Connects to the stack and creates a dedicated namespace.
  *
- * @param options.admission `disabled` labels the namespace so that no webhook looks at what is created in it: for tests
- * of what the bridge itself does about objects that admission would refuse
- * @param options.at other servers than those that all tests share
+ * @param options.admission `disabled` labels the namespace so that the webhooks skip it, to test how the bridge itself
+ *   handles objects that admission would reject
+ * @param options.at servers to use instead of the shared ones
  */
 export async function openStack(
   prefix = 't',
@@ -165,7 +165,6 @@ export async function openStack(
   return stack;
 }
 
-/** An HTTP action. */
 export const http = (name: string, url: string, more: Partial<Action> = {}): Action => ({
   name,
   type: 'HTTP',
@@ -173,11 +172,10 @@ export const http = (name: string, url: string, more: Partial<Action> = {}): Act
   ...more,
 });
 
-/** The status of an action by its position. */
+/** Returns the status of the action at a position. */
 export const actionAt = (execution: DRPlanExecution, stage: number, workflow: number, action: number) =>
   execution.status?.stageStatuses?.[stage]?.workflowExecutions?.[workflow]?.actionStatuses?.[action];
 
-/** The condition of a type. */
 export const condition = (
   object: { status?: { conditions?: { type: string; status: string; reason: string; message: string }[] } },
   type: string,

@@ -1,4 +1,4 @@
-/** The stack's Temporal behind TLS, as a frontend with certificates of its own is reached. */
+/** A TLS proxy in front of the stack's Temporal server, which stands in for a frontend with its own certificates. */
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
@@ -9,17 +9,16 @@ import { servers } from './servers.js';
 
 const DAY_MS = 86_400_000;
 
-/** Where it is, and who may come in. */
 export interface TlsTemporal {
   address: string;
-  /** Signed the server's certificate, and those of clients. */
+  /** The CA that signs the server and client certificates. */
   authority: KeyPair;
-  /** A certificate that lets a client in, or does not where it is not valid. */
+  /** Issues a client certificate. Pass a validity period that excludes now to get one that is rejected. */
   client(validity?: Validity): Promise<KeyPair>;
   close(): void;
 }
 
-/** Asks for a client certificate. */
+/** Starts the proxy, which requires a client certificate. */
 export async function startTlsTemporal(): Promise<TlsTemporal> {
   const validity = validFor(new Date(), DAY_MS);
   const authority = await makeAuthority('authority of temporal', validity);

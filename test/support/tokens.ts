@@ -1,10 +1,10 @@
-/** Tokens of the cluster for people who may get some paths of ours. */
+/** Cluster tokens for callers of Drover's non-resource URLs. */
 import { unique } from './stack.js';
 import type { Stack } from './stack.js';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-/** A service account that may get these non-resource URLs, and a token of it. */
+/** Creates a service account that may get these non-resource URLs, and returns a token for it. */
 export async function clusterToken(
   { kube, namespace }: Pick<Stack, 'kube' | 'namespace'>,
   nonResourceURLs: string[],

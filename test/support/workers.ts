@@ -1,12 +1,11 @@
-/** The workers of a process, as the program makes them, on the task queues of a cluster that a test has made up. */
+/** Starts the same Temporal workers as the worker process, on the task queues of a cluster ID that the test chooses. */
 import type { NativeConnection, Worker, WorkflowBundleOption } from '@temporalio/worker';
 import type { WorkerActivities } from '../../workflows/plan/contract-tasks.js';
 import { createWorkers } from '../../worker/workers.js';
 
-/** Workers that were started, and how to stop them. */
 export interface StartedWorkers {
   stop(): Promise<void>;
-  /** Stops them when the work has ended, however. */
+  /** Runs `work`, then stops the workers even if it fails. */
   runUntil<T>(work: () => Promise<T>): Promise<T>;
 }
 
