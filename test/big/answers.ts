@@ -1,20 +1,20 @@
-/** How the API server has answered, from its own counters. */
+/** Reads the API server's own request counters. */
 import type { KubeClient } from '../../kube/client.js';
 
-/** Requests since it began. */
+/** Request counts since the API server started. */
 export interface Answers {
   all: number;
-  /** Answered 429: too many requests. */
+  /** Requests that got 429 Too Many Requests. */
   refused: number;
-  /** Of those, refused by priority and fairness. */
+  /** The 429 responses that came from API Priority and Fairness. */
   rejected: number;
-  /** Writes that found another version than they came from. */
+  /** Requests that got 409 Conflict. */
   conflicts: number;
 }
 
 const MAX_BYTES = 64 << 20;
 
-/** Reads the counters. @throws KubeError when this account may not */
+/** @throws KubeError if the account is not allowed to read `/metrics` */
 export async function answers(kube: KubeClient): Promise<Answers> {
   const text = await kube.text(
     { method: 'GET', path: '/metrics', headers: { accept: 'text/plain' }, timeoutMs: 60_000 },
@@ -33,7 +33,6 @@ export async function answers(kube: KubeClient): Promise<Answers> {
   };
 }
 
-/** What came between two looks. */
 export const difference = (after: Answers, before: Answers): Answers => ({
   all: after.all - before.all,
   refused: after.refused - before.refused,

@@ -1,7 +1,7 @@
 /**
- * The life of an installation in one go, by the commands of the manual (docs/operate/install.md, docs/operate/backup.md): rendered, applied,
- * ready, a run, an upgrade under load, a backup, the loss of cluster and Temporal, a restore, the revert of the old run, and
- * the end: `npm run verify:deploy`. Prints what each step took.
+ * Tests the whole lifecycle of an installation with the commands of the manual (docs/operate/install.md,
+ * docs/operate/backup.md): render, install, run, upgrade under load, back up, lose the cluster and Temporal, restore,
+ * revert the old run and uninstall. Prints the duration of each step. Run it with `npm run verify:deploy`.
  */
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ import { tell } from './sizes.js';
 const SYSTEM = 'drover-system';
 const SHOP = 'shop';
 const FIRST_RUN = 'switch-1';
-/** Runs that an upgrade meets, of which each waits long enough to see both releases. */
+/** The number of runs that are active during the upgrade. Each waits long enough to span both releases. */
 const LOAD = 12;
 const WAIT = '20s';
 
@@ -39,7 +39,7 @@ let recorder: Recorder;
 let commands: (heading: string) => string[];
 let values: string;
 let archive: string;
-/** Keys of seals when the backup was taken. */
+/** The seal keys at backup time. */
 let keys: Record<string, string> | undefined;
 let first: Installation;
 let second: Installation;
@@ -57,7 +57,7 @@ afterAll(async () => {
   for (const [step, seconds] of times) tell(`${step.padEnd(44)} ${seconds.toFixed(1).padStart(6)} s`);
 });
 
-/** A step of the life, with the time that it takes. */
+/** Defines a test for one step and records its duration. */
 const step = (title: string, work: () => Promise<void>): void => {
   it(title, async () => {
     const began = performance.now();
@@ -66,7 +66,7 @@ const step = (title: string, work: () => Promise<void>): void => {
   });
 };
 
-/** An empty cluster and an empty Temporal. */
+/** Starts an empty cluster and an empty Temporal server. */
 async function open(name: string): Promise<Installation> {
   const temporal = await startSecondTemporal();
   const site = await openSite({ name, temporal: temporal.address });
@@ -74,7 +74,7 @@ async function open(name: string): Promise<Installation> {
   return { site, temporal, programs: [] };
 }
 
-/** All of an installation at once. */
+/** Stops the components, the cluster and Temporal. */
 async function lose(installation: Installation | undefined): Promise<void> {
   if (installation === undefined) return;
   const { site, temporal, programs } = installation;
@@ -83,7 +83,7 @@ async function lose(installation: Installation | undefined): Promise<void> {
   await temporal.stop();
 }
 
-/** Starts bridge and worker as the Deployments say, and then ends those of before. */
+/** Starts a bridge and a worker from their Deployments, then stops the previous ones. */
 async function roll(installation: Installation): Promise<void> {
   const { site, temporal, programs } = installation;
   const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
@@ -94,7 +94,7 @@ async function roll(installation: Installation): Promise<void> {
     server,
     ca,
     temporal: temporal.address,
-    // What the plans call listens here, and not on another machine.
+    // The plans call a server on the loopback interface.
     env: { DROVER_EGRESS_ALLOW_LOOPBACK: 'true' },
   };
   const before = programs.splice(0);
@@ -102,7 +102,10 @@ async function roll(installation: Installation): Promise<void> {
   await Promise.all(before.map((program) => program.stop()));
 }
 
-/** What a team brings along, and no backup of Drover has: its namespace is without admission, since pods do not run here. */
+/**
+ * Creates the team's namespace and ServiceAccount, which a Drover backup does not include. Admission is disabled for
+ * the namespace, because no real pods run in this cluster.
+ */
 async function bringTeam({ kube }: Site): Promise<void> {
   await kube
     .create({
@@ -138,11 +141,11 @@ const ended = (site: Site, name: string) =>
 const drover = (site: Site, ...args: string[]): Promise<string> =>
   site.shell(`${process.execPath} bin/drover.js ${args.join(' ')} --use-current-cluster`, process.cwd());
 
-step('an empty cluster and an empty Temporal', async () => {
+step('starts an empty cluster and Temporal', async () => {
   first = await open('deploy-first');
 });
 
-step('rendered: nothing to be refused', async () => {
+step('renders the chart', async () => {
   const rendered = await first.site.helm.output(
     ['template', 'drover', 'deploy/chart', '-n', SYSTEM, '--values', 'drover-values.yaml'],
     { cwd: first.site.release },
@@ -150,13 +153,13 @@ step('rendered: nothing to be refused', async () => {
   expect(rendered).toContain('kind: Deployment');
 });
 
-step('installed and ready', async () => {
+step('installs Drover, which becomes ready', async () => {
   await bringTeam(first.site);
   for (const line of commands('Install').slice(0, -1)) await first.site.shell(line, first.site.release);
   await roll(first);
 });
 
-step('a run', async () => {
+step('runs a plan', async () => {
   const undo = { rollback: { http: { url: `${recorder.url}/first/undo` } } };
   await plan(first.site, 'switch', [http('call', `${recorder.url}/first/do`, undo)]);
   await create(first.site, 'DRPlanExecution', FIRST_RUN, { planRef: 'switch', operationType: 'Execute' });
@@ -164,7 +167,7 @@ step('a run', async () => {
   expect(recorder.effects('/first/do')).toBe(1);
 });
 
-step(`an upgrade under ${LOAD} runs`, async () => {
+step(`upgrades with ${LOAD} active runs`, async () => {
   const names = Array.from({ length: LOAD }, (_, index) => `load-${index}`);
   for (const name of names) {
     await plan(first.site, name, [
@@ -189,21 +192,21 @@ step(`an upgrade under ${LOAD} runs`, async () => {
   }
 });
 
-step('a backup', async () => {
+step('takes a backup', async () => {
   keys = await ringIn(first.site, SYSTEM);
   expect(Object.keys(keys ?? {})).toHaveLength(1);
   await drover(first.site, 'backup', archive, '--with-secrets');
 });
 
-step('cluster and Temporal are lost', async () => {
+step('loses the cluster and Temporal', async () => {
   await lose(first);
 });
 
-step('an empty cluster and an empty Temporal, again', async () => {
+step('starts a second empty cluster and Temporal', async () => {
   second = await open('deploy-second');
 });
 
-step('restored', async () => {
+step('restores the backup', async () => {
   await second.site.shell('kubectl apply --server-side -f deploy/crds', second.site.release);
   await bringTeam(second.site);
   await drover(second.site, 'restore', archive, '--create-namespaces', '--yes');
@@ -211,8 +214,8 @@ step('restored', async () => {
   expect((await executionOf(second.site, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
 });
 
-step('installed again and ready', async () => {
-  // The definitions are there already, and not by Helm.
+step('reinstalls Drover, which becomes ready', async () => {
+  // The CRDs already exist, and Helm does not own them.
   for (const line of commands('Install').slice(0, -1))
     await second.site.shell(
       line.replace(/^helm install/, 'helm install --take-ownership'),
@@ -221,7 +224,7 @@ step('installed again and ready', async () => {
   await roll(second);
 });
 
-step('the old run is reverted', async () => {
+step('reverts the old run', async () => {
   await create(second.site, 'DRPlanExecution', 'switch-back', {
     planRef: 'switch',
     operationType: 'Revert',
@@ -230,11 +233,11 @@ step('the old run is reverted', async () => {
   const revert = await ended(second.site, 'switch-back');
   expect(revert?.status, revert?.status?.message).toMatchObject({ phase: 'Succeeded' });
   expect(recorder.effects('/first/undo')).toBe(1);
-  // Nothing that is restored runs again.
+  // A restored execution does not run again.
   expect(recorder.of('/first/do')).toHaveLength(1);
 });
 
-step('uninstalled, and nothing hangs', async () => {
+step('uninstalls Drover without hanging', async () => {
   for (const line of commands('Uninstall')) await second.site.shell(line, second.site.release);
   const left = await second.site.kube.list<KubeObject>({ apiVersion: 'apps/v1', kind: 'Deployment' });
   expect(left.items.filter(({ metadata }) => metadata.namespace === SYSTEM)).toEqual([]);

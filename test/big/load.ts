@@ -1,4 +1,4 @@
-/** Many executions at once, and what became of each. */
+/** Creates many executions at once and tracks their results. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { forAll, within } from '../../bench/lib/load.js';
 import { watchObjects } from '../../bench/lib/object-watch.js';
@@ -10,7 +10,7 @@ import { KubeError, isAlreadyExists } from '../../kube/error.js';
 import type { Stack } from '../support/stack.js';
 import { tell } from './sizes.js';
 
-/** Requests that are open at once, as of a good number of people and pipelines. */
+/** Concurrent requests, as from many users and pipelines. */
 const PARALLEL = 24;
 const PROGRESS_MS = 30_000;
 
@@ -21,30 +21,29 @@ const dr = (stack: Stack, kind: string, name: string, spec: unknown) => ({
   spec,
 });
 
-/** Something that runs in a plan of its own, or in one that others share. */
+/** An execution to create. Its plan may be shared with other executions. */
 export interface Load {
   name: string;
   plan: string;
 }
 
-/** How creations went. */
 interface Creations {
-  /** Requests that were answered with a request to try again. */
+  /** The number of retried requests. */
   again: number;
-  /** What admission has said, by name of the object that it did not let in. */
+  /** Admission errors, by the name of the rejected object. */
   refused: Map<string, string>;
 }
 
 const noCreations = (): Creations => ({ again: 0, refused: new Map() });
 
-/** Creates an object, and tries again what a server under load asks everybody to try again. */
+/** Creates an object, and retries the transient errors of an overloaded API server. */
 async function create(stack: Stack, object: ReturnType<typeof dr>, creations: Creations): Promise<void> {
   for (;;) {
     try {
       await stack.create(object);
       return;
     } catch (error) {
-      // An answer that did not come in time was a creation all the same.
+      // An earlier request that timed out may have created the object.
       if (isAlreadyExists(error) && creations.again > 0) return;
       if (!(error instanceof KubeError)) throw error;
       if (error.code >= 400 && error.code < 500 && error.code !== 429) {
@@ -52,13 +51,13 @@ async function create(stack: Stack, object: ReturnType<typeof dr>, creations: Cr
         return;
       }
       creations.again += 1;
-      tell(`asked to try again: ${error.message}`);
+      tell(`retrying after: ${error.message}`);
       await sleep(error.retryAfterMs ?? 1000);
     }
   }
 }
 
-/** Makes workflows, and plans that take turns with them; all plans are Ready in the end. */
+/** Creates the workflows, and plans that use them round-robin. Waits until all plans are Ready. */
 export async function prepare(
   stack: Stack,
   workflows: readonly { name: string; spec: DRWorkflowSpec }[],
@@ -93,23 +92,23 @@ export async function prepare(
   await watch.close();
 }
 
-/** Executions that were created, and the watch that sees them. */
+/** The created executions and their watch. */
 export interface Running {
   watch: ObjectWatch<DRPlanExecution>;
-  /** Seconds that it took to create them. */
+  /** The time taken to create them, in seconds. */
   createdIn: number;
-  /** How many had not ended when the last was created. */
+  /** How many were unfinished when the last one was created. */
   openThen: number;
-  /** Creations that were answered with a request to try again. */
+  /** The number of retried create requests. */
   again: number;
-  /** What admission has said, by name of the execution that it did not let in. */
+  /** Admission errors, by the name of the rejected execution. */
   refused: ReadonlyMap<string, string>;
-  /** Resolves when so many have ended. */
+  /** Resolves when `count` executions have finished. */
   whenEnded(count: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Creates executions as fast as the API server takes them. */
+/** Creates executions as fast as the API server accepts them. */
 export async function createAll(
   stack: Stack,
   load: readonly Load[],
@@ -133,7 +132,7 @@ export async function createAll(
     }
   });
   const progress = setInterval(() => {
-    tell(`${ended.size} of ${load.length} have ended`);
+    tell(`${ended.size} of ${load.length} have finished`);
   }, PROGRESS_MS).unref();
   const creations = noCreations();
   const begun = performance.now();

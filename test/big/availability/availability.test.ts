@@ -1,6 +1,7 @@
 /**
- * Bridges and workers, two of each, that are killed at random under load: no run waits longer for it than it takes to notice
- * (a Wait 30 s), none is lost, none acts twice. Behind a Service the API server reaches the other bridge; here admission is off.
+ * Kills two bridges and two workers at random under load. No run may be lost, repeat an effect, or be delayed for
+ * longer than it takes to detect the failure (30 s for a Wait). Admission is disabled, because there is no Service that
+ * would route the API server to the other bridge.
  */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,20 +20,20 @@ import { ROLES, startReplicas } from './replicas.js';
 import type { Replicas, Role } from './replicas.js';
 
 const seconds = (name: string, fallback: number): number => Number(process.env[name] ?? fallback) * 1000;
-/** Without a kill: what runs take by themselves. */
+/** The period without kills, which measures the usual duration of a run. */
 const CALM_MS = seconds('DROVER_BIG_CALM_SECONDS', 40);
 const KILLING_MS = seconds('DROVER_BIG_KILLING_SECONDS', 240);
-/** Lanes of each shape. */
+/** Concurrent runs of each shape. */
 const LANES = 2;
 /**
- * Longest that a run may wait for a kill, by shape: 6 s until an attempt without a sign of life is lost, half a second until
- * the next one, twice 1.5 s until another worker may take a stage and a run that the dead one had in its cache, and the rest for a busy
- * machine. A Wait gives fewer signs.
+ * The maximum delay that a kill may cause, by shape: 6 s for the heartbeat timeout, 0.5 s until the retry, 1.5 s each
+ * until another worker can take over the stage and the run from the dead worker's sticky queue, and a margin for a busy
+ * machine. A Wait heartbeats less often.
  */
 const BOUND_MS: Record<Shape, number> = { calls: 12_000, object: 12_000, job: 12_000, wait: 35_000 };
-/** A killed program stays away for so long, so that another one has to take over. */
+/** How long a killed process stays down, so that the other replica has to take over. */
 const AWAY_MS = { least: 6_000, most: 14_000 };
-/** After it is back: a run meets one kill at most. */
+/** The pause after a restart, so that a run is affected by at most one kill. */
 const REST_MS = { least: 10_000, most: 16_000 };
 
 interface Kill {
@@ -60,7 +61,7 @@ const between = ({ least, most }: { least: number; most: number }): number =>
   least + Math.random() * (most - least);
 const pick = <T>(list: readonly T[]): T => list[Math.floor(Math.random() * list.length)]!;
 
-/** Kills one after the other until the time is up. */
+/** Kills one process at a time until the deadline. */
 async function killAtRandom(until: number): Promise<Kill[]> {
   const kills: Kill[] = [];
   while (Date.now() < until) {
@@ -87,7 +88,7 @@ const waited = (run: Timed, usual: ReadonlyMap<Shape, number>): number =>
   Math.max(0, took(run) - (usual.get(run.shape) ?? 0));
 
 describe('two bridges and two workers', () => {
-  it('carry every run on while they are killed at random: none waits long, none is lost, none acts twice [S5.53]', async () => {
+  it('continue every run when killed at random, without long delays, lost runs or repeated effects [S5.53]', async () => {
     const runs: Timed[] = [];
     let isOver = false;
     const lanes = SHAPES.flatMap((shape) =>
@@ -118,11 +119,11 @@ describe('two bridges and two workers', () => {
   });
 });
 
-/** The kill that a run has met first: one that waits may find out late that nobody waits for it any more. */
+/** Finds the first kill that affected a run. A Wait can also be affected by an earlier kill that is detected late. */
 const metBy = ({ shape, from, to }: Timed, kills: readonly Kill[]): Kill | undefined =>
   kills.find(({ at }) => from - (shape === 'wait' ? BOUND_MS.wait : 0) <= at && at <= to);
 
-/** What each kill cost whom. */
+/** Formats the delays by killed role and run shape. */
 function tableOf(
   runs: readonly Timed[],
   usual: ReadonlyMap<Shape, number>,
@@ -145,6 +146,6 @@ function tableOf(
       ];
     }),
   );
-  const header = ['KILLED', 'TIMES', 'RUNS OF', 'USUALLY s', 'MET IT', 'WAITED s', 'LONGEST s', 'BOUND s'];
+  const header = ['KILLED', 'TIMES', 'SHAPE', 'USUAL s', 'AFFECTED', 'DELAY s', 'MAX DELAY s', 'LIMIT s'];
   return table(header, rows);
 }

@@ -1,4 +1,4 @@
-/** Runs one after the other, several lanes side by side, each of one shape: how long each takes shows who made it wait. */
+/** Runs a plan of one shape in a loop and times each run. Several loops run concurrently. */
 import { expect } from 'vitest';
 import type { Action, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeObject } from '../../../kube/object.js';
@@ -6,23 +6,23 @@ import type { Recorder } from '../../support/recorder.js';
 import { http, unique } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
 
-/** Shapes of runs. A `wait` is let go by the test once it waits. */
+/** The test releases a `wait` run as soon as it is waiting. */
 export const SHAPES = ['calls', 'object', 'job', 'wait'] as const;
 export type Shape = (typeof SHAPES)[number];
 
-/** A run that has ended. */
+/** A finished run. */
 export interface Timed {
   shape: Shape;
   execution: DRPlanExecution;
-  /** When its clock began: at its creation, or, of a `wait`, when it was let go. Milliseconds since the epoch. */
+  /** When the run was created or, for a `wait`, released. In milliseconds since the epoch. */
   from: number;
   to: number;
 }
 
-/** Longer than any stall that the programs allow: one that does not end by then is lost. */
+/** Longer than any legitimate stall. A run that has not finished by then counts as lost. */
 const LOST_MS = 180_000;
 
-/** Makes the plans of a lane. */
+/** Creates the plan for one loop. */
 export async function prepareLane(
   stack: Stack,
   recorder: Recorder,
@@ -75,7 +75,7 @@ export async function prepareLane(
   await stack.simplePlan(plan, actions[shape]);
 }
 
-/** Runs the plan again and again until it is told to stop. */
+/** Runs the plan repeatedly until `isOver` returns true. */
 export async function drive(
   stack: Stack,
   {
@@ -112,7 +112,7 @@ const CALLS: Record<Shape, string[]> = {
   wait: ['one'],
 };
 
-/** That a run has done each thing once, and all of them. */
+/** Asserts that a run succeeded and had each of its effects exactly once. */
 export async function checkOnce(
   stack: Stack,
   recorder: Recorder,

@@ -1,4 +1,4 @@
-/** Two bridges and two workers as processes, looked after as a Deployment would: what dies is started again. */
+/** Runs bridges and workers as processes, and restarts them when they exit, as a Deployment would. */
 import { join } from 'node:path';
 import { childSpec } from '../../../local/children.js';
 import { down, up } from '../../../local/index.js';
@@ -12,7 +12,6 @@ import { recordServer } from '../../support/leftovers.js';
 export const ROLES = ['bridge', 'worker'] as const;
 export type Role = (typeof ROLES)[number];
 
-/** What is there to be killed. */
 export interface Replicas {
   kubeconfig: string;
   temporal: string;
@@ -20,7 +19,7 @@ export interface Replicas {
   close(): Promise<void>;
 }
 
-/** Brings up a control plane, a Temporal, and `count` of each program. */
+/** Starts a control plane, Temporal, and `count` bridges and workers. */
 export async function startReplicas(options: {
   dataDir: string;
   count: number;
@@ -28,7 +27,7 @@ export async function startReplicas(options: {
 }): Promise<Replicas> {
   const { dataDir, count, log } = options;
   const paths = dataPaths(dataDir);
-  // Admission has one address here, and would be away with its bridge: behind a Service it is not.
+  // Without a Service, the webhook has a single address and would be unavailable whenever its bridge is killed.
   const { endpoints, kubeconfig } = await up({
     dataDir,
     ephemeral: true,

@@ -1,4 +1,4 @@
-/** The real API server takes everything that the chart renders. */
+/** Checks that a real API server accepts everything that the chart renders. */
 import { execFile } from 'node:child_process';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,10 +25,10 @@ import { poll } from '../../support/stack.js';
 
 const progress = (): void => undefined;
 const DEFINITION = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' };
-/** Namespaces of the renders. */
+/** The namespaces that the rendered objects use. */
 const NAMESPACES = ['drover-system', 'shop', 'bank'];
 
-/** Kinds of other projects, as far as an API server asks before it takes an object. */
+/** Minimal CRDs of other projects, so that the API server accepts their objects. */
 const FOREIGN = [
   { group: 'cert-manager.io', kind: 'Certificate' },
   { group: 'cert-manager.io', kind: 'Issuer' },
@@ -56,7 +56,7 @@ const FOREIGN = [
 
 let kube: KubeClient;
 let helm: Helm;
-/** What was made here, and is taken away in the end. */
+/** Objects to delete after the tests. */
 const made: KubeObject[] = [];
 const make = async (object: KubeObject): Promise<void> => {
   const isNew = await kube.create(object).then(
@@ -75,7 +75,7 @@ beforeAll(async () => {
   for (const name of NAMESPACES) await make({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
   for (const { definition } of FOREIGN) await make(definition);
   for (const { group, kind } of FOREIGN) {
-    // Definitions are served a moment after they were made.
+    // A CRD is served shortly after it is created.
     await poll(
       () => kube.resolve(`${group}/v1`, kind).catch(() => undefined),
       (found) => found !== undefined,
@@ -91,7 +91,7 @@ const renders: Record<string, () => Promise<string>> = {
   'with its defaults': () => rendered(helm),
   'with everything': () => rendered(helm, '--values', EVERYTHING_VALUES),
   'with the Temporal development server': () => rendered(helm, '--values', TEMPORAL_DEV_VALUES),
-  otherwise: () => rendered(helm, '--values', OTHERWISE_VALUES),
+  'with the alternative values': () => rendered(helm, '--values', OTHERWISE_VALUES),
   'as the kustomize base': async () => {
     const { kubectl } = await findPrograms({ names: ['kubectl'], progress });
     const { stdout } = await promisify(execFile)(kubectl.path, ['kustomize', 'deploy/kustomize'], {
@@ -101,7 +101,7 @@ const renders: Record<string, () => Promise<string>> = {
   },
 };
 
-it.each(Object.keys(renders))('the API server takes the chart %s', async (name) => {
+it.each(Object.keys(renders))('the API server accepts the chart %s', async (name) => {
   const objects = parseAllDocuments((await renders[name]?.()) ?? '')
     .map((document) => document.toJS({ maxAliasCount: -1 }) as KubeObject | null)
     .filter((object) => object !== null);
@@ -109,7 +109,7 @@ it.each(Object.keys(renders))('the API server takes the chart %s', async (name) 
   const refused: string[] = [];
   for (const object of objects) {
     const { apiVersion = '', kind = '', metadata } = object;
-    // That of the bridge beside these tests is reached in another way: both ways at once are refused.
+    // Use another name: the test environment's webhook has a URL, and merging a Service into it would be rejected.
     if (kind.endsWith('WebhookConfiguration')) metadata.name = `${metadata.name}-of-the-chart`;
     await kube
       .patch({ apiVersion, kind, name: metadata.name, namespace: metadata.namespace }, object, {

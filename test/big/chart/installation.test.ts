@@ -1,4 +1,4 @@
-/** An installation by Helm from beginning to end, by the commands of the manual (docs/operate/install.md). */
+/** Tests the lifecycle of a Helm installation with the commands of the manual (docs/operate/install.md). */
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -17,11 +17,11 @@ import type { Site } from './site.js';
 
 const SYSTEM = 'drover-system';
 const POLICIES = 'drpolicies.dr.bkbcs.tencent.com';
-/** A field of DRPolicies that the release before did not have. */
+/** A DRPolicy field that the simulated previous release does not have. */
 const NEW_FIELD = 'clusters';
 
 let site: Site;
-/** Folder of the release before. */
+/** The folder of the previous release. */
 let before: string;
 let commands: (heading: string) => string[];
 const programs: { stop(): Promise<void> }[] = [];
@@ -62,7 +62,7 @@ const definitionOf = async (name: string): Promise<Definition & KubeObject> => {
     kind: 'CustomResourceDefinition',
     name,
   });
-  if (found === undefined) throw new Error(`no definition ${name}`);
+  if (found === undefined) throw new Error(`CRD ${name} not found`);
   return found;
 };
 const ring = () => ringIn(site, SYSTEM);
@@ -70,7 +70,7 @@ const namespace = (name: string, labels = {}) =>
   site.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } });
 const helm = (...args: string[]) => site.helm.run(args, { cwd: site.release });
 
-it('what the cluster lacks is told before anything is made', async () => {
+it('reports missing prerequisites before it creates anything', async () => {
   await site.kube.create({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -94,11 +94,11 @@ it('what the cluster lacks is told before anything is made', async () => {
     'temporal.tls.caSecret is "temporal-ca", but that Secret has no key "ca.crt": it has authority.pem',
     'temporal.tls.clientSecret is "temporal-client", but namespace "drover-system" has no such Secret',
     'encryption.secret is "drover-encryption", but namespace "drover-system" has no such Secret',
-    'planNamespaces names "shop", which does not exist: create the namespace first, or leave it out',
-    'planNamespaces names "bank", which does not exist',
-    'webhook.certificates.from is "cert-manager", which this cluster does not have: install it first',
-    'monitoring.podMonitor.enabled is true, but this cluster has no such kind: install the Prometheus operator first',
-    'priorityClassName is "dr-critical", which this cluster does not have: create it first',
+    'planNamespaces lists "shop", which does not exist: create the namespace first, or remove the entry',
+    'planNamespaces lists "bank", which does not exist',
+    'webhook.certificates.from is "cert-manager", but cert-manager is not installed: install it first',
+    'monitoring.podMonitor.enabled is true, but its CRD is not installed: install the Prometheus Operator first',
+    'priorityClassName is "dr-critical", but that PriorityClass does not exist: create it first',
   ]) {
     expect(stderr).toContain(sentence);
   }
@@ -106,7 +106,7 @@ it('what the cluster lacks is told before anything is made', async () => {
   expect(made.items.filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/part-of'])).toEqual([]);
 });
 
-it('the release before is installed by the commands of the manual, and becomes ready', async () => {
+it('installs the previous release with the commands of the manual, and it becomes ready', async () => {
   await Promise.all([namespace('shop', { [LABELS.admission]: 'disabled' }), namespace('bank')]);
   for (const line of commands('Install').slice(0, -1)) await site.shell(line, before);
   const deployment = await site.kube.get<KubeObject & { status: { readyReplicas: number } }>({
@@ -119,7 +119,7 @@ it('the release before is installed by the commands of the manual, and becomes r
   expect(fieldsOf(await definitionOf(POLICIES))).not.toHaveProperty(NEW_FIELD);
 });
 
-it('a second installation is refused, with the place of the first', async () => {
+it('rejects a second installation and reports where the first one is', async () => {
   const { code, stderr } = await helm(
     'install',
     'again',
@@ -130,16 +130,16 @@ it('a second installation is refused, with the place of the first', async () => 
   );
   expect(code).not.toBe(0);
   expect(stderr).toContain(
-    'This cluster has a Drover already, in namespace "drover-system" (Helm release "drover"): a cluster has one',
+    'Drover is already installed in namespace "drover-system" (Helm release "drover"): one installation serves all namespaces of a cluster',
   );
   expect(await site.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: 'other' })).toBeUndefined();
 });
 
-it('bridge and worker are ready with the variables and rights that the chart gives them, and run a plan', async () => {
+it('the bridge and worker become ready and run a plan with the environment and RBAC from the chart', async () => {
   const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
   const options = { kube: site.kube, namespace: SYSTEM, folder: site.release, server, ca };
   programs.push(await startProgram('bridge', options), await startProgram('worker', options));
-  // The last command of the section: the ring is there now.
+  // The last command of the section is the backup, which needs the keyring that the bridge has just created.
   const [backup = ''] = commands('Install').slice(-1);
   const drover = `'${process.execPath}' '${resolve('bin/drover.js')}'`;
   await site.shell(backup.replace(/^drover/, drover), site.release);
@@ -185,7 +185,7 @@ it('bridge and worker are ready with the variables and rights that the chart giv
   expect(ended?.status).toMatchObject({ phase: 'Succeeded' });
 });
 
-it('an upgrade brings definitions up to date, keeps values, plans and the ring of keys', async () => {
+it('an upgrade updates the CRDs and keeps the values, plans and keyring', async () => {
   const keys = await ring();
   expect(Object.keys(keys ?? {})).toHaveLength(1);
   for (const line of commands('Upgrade')) await site.shell(line, site.release);
@@ -198,14 +198,14 @@ it('an upgrade brings definitions up to date, keeps values, plans and the ring o
     kind: 'ValidatingWebhookConfiguration',
     name: 'drover',
   });
-  // What the bridge has filled in is not Helm's.
+  // Helm must not remove the CA bundle that the bridge injected.
   expect(authorities?.webhooks[0]?.clientConfig).toHaveProperty('caBundle');
 });
 
-it('the way back does not take definitions back, and neither way touches a key that was added since', async () => {
-  const [upgrade = '', rollback = ''] = commands('Going back');
+it('a downgrade and a rollback keep the newer CRDs and a key that was added later', async () => {
+  const [upgrade = '', rollback = ''] = commands('Roll back');
   await expect(site.shell(upgrade.replace(' --set crds.install=false', ''), before)).rejects.toThrow(
-    /of Drover 0\.\d+\.\d+, newer than this chart's 0\.0\.9: .* set crds\.install to false/,
+    /from Drover 0\.\d+\.\d+, newer than this chart's 0\.0\.9: .* set crds\.install to false/,
   );
   await site.kube.patch(
     { apiVersion: 'v1', kind: 'Secret', namespace: SYSTEM, name: SEAL_SECRET },
@@ -221,7 +221,7 @@ it('the way back does not take definitions back, and neither way touches a key t
   expect(await ring()).toEqual(keys);
 });
 
-it('uninstalled, it leaves what the manual names and nothing else, and nothing hangs', async () => {
+it('an uninstall finishes and leaves only what the manual lists', async () => {
   const keys = await ring();
   for (const line of commands('Uninstall')) await site.shell(line, site.release);
   const kinds =
@@ -230,7 +230,7 @@ it('uninstalled, it leaves what the manual names and nothing else, and nothing h
   const definitions = ['drplanexecutions', 'drplans', 'drpolicies', 'drworkflows'].map(
     (plural) => `customresourcedefinition.apiextensions.k8s.io/${plural}.dr.bkbcs.tencent.com`,
   );
-  // Pods go a moment after their Deployments.
+  // Pods are deleted shortly after their Deployments.
   const left = await poll(
     async () => {
       const names = await site.shell(
@@ -243,7 +243,7 @@ it('uninstalled, it leaves what the manual names and nothing else, and nothing h
   );
   expect(left).toEqual(definitions);
   expect(await ring()).toEqual(keys);
-  // No webhook is in the way of whoever writes these kinds now.
+  // No leftover webhook blocks writes to these kinds.
   await site.kube
     .create(
       {
@@ -255,7 +255,7 @@ it('uninstalled, it leaves what the manual names and nothing else, and nothing h
       { dryRun: true },
     )
     .catch((error: unknown) => expect(String(error)).not.toMatch(/webhook/));
-  // And it may come back.
+  // Drover can be installed again.
   const { code, stderr } = await helm(
     ...[
       'install',

@@ -1,4 +1,4 @@
-/** Programs as the chart would run them: as processes with the variables, volumes and accounts of its Deployments. */
+/** Runs components as local processes with the environment, volumes and ServiceAccounts of the chart's Deployments. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../../kube/client.js';
@@ -32,7 +32,7 @@ const launchFromCheckout: Launch = ({ folder, container, kubeconfig, overrides }
           value?.startsWith('/') === true ? join(folder, value) : value,
         ]),
       ),
-      // The root of a pod is read-only: there is a temporary folder only where one is mounted.
+      // A pod's root filesystem is read-only, so the temporary folder exists only if a volume is mounted there.
       TMPDIR: join(folder, 'tmp'),
       DROVER_KUBECONFIG: kubeconfig,
       ...overrides,
@@ -57,7 +57,7 @@ export async function readPod(
   return { pod, container };
 }
 
-/** Starts one and waits until it is ready. */
+/** Starts a component and waits until it is ready. */
 export async function startProgram(
   name: 'bridge' | 'worker' | 'server',
   options: {
@@ -66,11 +66,11 @@ export async function startProgram(
     folder: string;
     server: string;
     ca: string;
-    /** Address of another Temporal than the stack's. */
+    /** The Temporal address. Default: the test environment's. */
     temporal?: string;
-    /** More variables than the Deployment has. */
+    /** Environment variables in addition to the Deployment's. */
     env?: Record<string, string>;
-    /** Default: as a process of this checkout. */
+    /** Default: run the component from this checkout. */
     launch?: Launch;
   },
 ): Promise<{ record: ProcessRecord; healthPort: number; stop(): Promise<void> }> {
@@ -90,7 +90,7 @@ export async function startProgram(
     folder,
     container,
     kubeconfig,
-    // What is different outside of a pod and beside other programs.
+    // Settings that must differ outside a pod, where components share a host.
     overrides: {
       TEMPORAL_ADDRESS: options.temporal ?? servers.temporal,
       DROVER_NAMESPACE: namespace,

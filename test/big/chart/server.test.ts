@@ -1,4 +1,6 @@
-/** Terraform runs on an installation by the chart: with its variables, volumes, accounts and rights alone. */
+/**
+ * Tests Terraform runs on a Helm installation, using only the chart's environment, volumes, ServiceAccounts and RBAC.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, fetch } from 'undici';
@@ -14,7 +16,7 @@ import { openSite } from './site.js';
 
 const SYSTEM = 'drover-system';
 
-it('a run is applied in Jobs, and bridge and worker are known by the tokens of their pods [T2.3] [T7.2]', async () => {
+it('applies a run in Jobs, and authenticates the bridge and worker by their pod tokens [T2.3] [T7.2]', async () => {
   const site = await openSite({ name: 'chart-server' });
   onTestFinished(() => site.stop());
   const { kube, release } = site;

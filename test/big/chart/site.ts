@@ -1,4 +1,4 @@
-/** A cluster of its own for the chart, as it would be without any Drover in it, and commands of the manual that are run there. */
+/** A separate cluster without Drover, in which tests install the chart and run the commands of the manual. */
 import { execFile } from 'node:child_process';
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,18 +25,18 @@ export interface Site {
   helm: Helm;
   /** A folder in which `deploy/chart` is the chart of this release. */
   release: string;
-  /** Runs a line of the manual in a folder; resolves to its output, rejects when it fails. */
+  /** Runs a shell command in a folder and returns its output. Rejects if the command fails. */
   shell(line: string, cwd: string): Promise<string>;
-  /** A folder in which `deploy/chart` is another release of the chart. */
+  /** Creates a folder in which `deploy/chart` is another release of the chart. */
   otherRelease(version: string, change: (folder: string) => Promise<void>): Promise<string>;
   stop(): Promise<void>;
 }
 
 /**
- * Brings up an empty cluster with a node whose pods kwok moves.
+ * Starts an empty cluster with a node that kwok simulates.
  *
- * @param options.name folder of its own. Default `chart`
- * @param options.temporal address of the Temporal that its programs use. Default the stack's
+ * @param options.name the cluster's folder. Default: `chart`
+ * @param options.temporal the Temporal address for its components. Default: the test environment's
  */
 export async function openSite({
   name: folderName = 'chart',
@@ -96,7 +96,7 @@ export async function openSite({
   };
 }
 
-/** The ring of keys of seals of an installation, as its Secret has it; undefined where there is none. */
+/** Reads the data of an installation's seal keyring Secret. Returns undefined if the Secret does not exist. */
 export const ringIn = async (
   { kube }: Pick<Site, 'kube'>,
   namespace: string,
@@ -110,7 +110,7 @@ export const ringIn = async (
     })
   )?.data;
 
-/** The commands and the values of a page, by the heading below which they stand. */
+/** Reads a page and returns a function that gives the shell commands or YAML blocks under a heading. */
 export async function blocksOf(
   page: string,
   language: 'sh' | 'yaml',

@@ -1,4 +1,4 @@
-/** What the chart makes of values: it is well formed, is kept as it was looked at, and says what is wrong with wrong ones. */
+/** Tests that the chart passes lint, matches its checked-in renders, and explains invalid values. */
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ beforeAll(async () => {
   helm = await openHelm({ home, progress: () => undefined });
 }, MAX_OPEN_MS);
 
-/** What Helm says when it is to render these values. */
+/** Renders the chart with values that must be rejected, and returns Helm's error output. */
 async function refusal(values: string, ...more: string[]): Promise<string> {
   const file = join(home, 'values.yaml');
   await writeFile(file, values);
@@ -42,26 +42,26 @@ async function refusal(values: string, ...more: string[]): Promise<string> {
 }
 
 describe('the chart', () => {
-  it('passes Helm’s own check, with the defaults, with everything and otherwise', async () => {
+  it('passes helm lint with the default, full and alternative values', async () => {
     for (const more of [[], ['--values', EVERYTHING_VALUES], ['--values', OTHERWISE_VALUES]]) {
       const { code, stdout, stderr } = await helm.run(['lint', '--strict', CHART, ...more]);
       expect(code, `${stdout}${stderr}`).toBe(0);
     }
   });
 
-  it('renders what is kept: look at the difference, then `npm run chart`', async () => {
+  it('matches the checked-in renders; review the diff, then run `npm run chart`', async () => {
     for (const [path, text] of await keptRenders(helm)) expect(await readFile(path, 'utf8'), path).toBe(text);
   });
 
-  it('wants a Kubernetes that Drover runs on', async () => {
+  it('requires a supported Kubernetes version', async () => {
     expect(await refusal('{}', '--kube-version', '1.30.4')).toMatch(
       /requires kubeVersion: >=1\.31\.0-0.*1\.30\.4/,
     );
   });
 });
 
-describe('a value', () => {
-  it('that does not exist, or has the wrong type, is named with what is allowed', async () => {
+describe('value validation', () => {
+  it('reports unknown values and wrong types, and what is allowed', async () => {
     const said = await refusal(`
 workers: { replicas: 3 }
 crds: { enabled: true }
@@ -90,7 +90,7 @@ planNamespaces: [{ name: shop }]
     }
   });
 
-  it('that does not look as it has to is told with what to write, all of them at once', async () => {
+  it('reports all malformed values at once, with the expected format', async () => {
     const said = await refusal(`
 image: { repository: '', tag: 'v1 beta', digest: 'sha256:abc' }
 imagePullSecrets: [{ name: Registry }]
@@ -114,39 +114,39 @@ monitoring: { podMonitor: { interval: often } }
 networkPolicy: { clusterRanges: [10.0.0.1] }
 planNamespaces: [{ name: Shop, serviceAccounts: [shop_dr], operators: [{ kind: Group, name: '' }] }]
 `);
-    expect(said).toContain('Drover cannot be installed like this:');
+    expect(said).toContain('Drover cannot be installed with these values:');
     for (const sentence of [
-      '- image.repository is "": write a repository, such as registry.example.com/drover',
-      '- image.tag is "v1 beta": write a tag: at most 128 letters',
-      '- image.digest is "sha256:abc": write sha256: and 64 hexadecimal digits, or leave it empty',
-      '- imagePullSecrets[0].name is "Registry": write a name of Kubernetes',
-      '- acceptUnsealedUntil is "tomorrow": write a moment, such as 2027-01-31T12:00:00Z, or leave it empty',
-      '- tracing.endpoint is "collector:4318": write a URL, such as http://collector.observability:4318, or leave it empty',
-      '- tracing.headersSecret is "Not_A_Name": write a name of Kubernetes',
-      '- temporal.address is "https://temporal.example.com": write HOST:PORT without a scheme',
-      "- temporal.Temporal namespace is \"x\": write a namespace",
-      '- temporal.ui is "https://temporal.example.com/ui": write HOST:PORT without a scheme',
-      '- temporal.tls.caSecret is "Not_A_Name": write a name of Kubernetes',
-      '- egress.allow[0] is "https://example.com/path": write one host',
-      '- egress.never[0] is "temporal.example.com": write HOST:PORT',
-      '- webhook.certificates.life is "90d": write whole hours, such as 2160h',
-      '- bridge.codec.origins[0] is "https://temporal.example.com/ui": write an origin without a path',
-      '- bridge.settings.plan-wait is "a while": write a duration, such as 500ms, 30s or 2m',
-      '- bridge.settings.previous-controller-namespace is "Old": write a namespace of Kubernetes',
-      '- bridge.podDisruptionBudget.maxUnavailable is "half": write a number, or a share such as 50%',
-      '- worker.settings.build-id is "-": write at most 63 letters',
-      '- worker.extraEnv[0].name is "1A": write the name of a variable',
-      '- monitoring.podMonitor.interval is "often": write a duration',
-      '- networkPolicy.clusterRanges[0] is "10.0.0.1": write a range of addresses, such as 10.244.0.0/16',
-      '- planNamespaces[0].name is "Shop": write a namespace of Kubernetes',
-      '- planNamespaces[0].serviceAccounts[0] is "shop_dr": write a name of Kubernetes',
-      '- planNamespaces[0].operators[0].name is "": write a name',
+      '- image.repository is "": use a repository, such as registry.example.com/drover',
+      '- image.tag is "v1 beta": use a tag: at most 128 letters',
+      '- image.digest is "sha256:abc": use sha256: and 64 hexadecimal digits, or leave it empty',
+      '- imagePullSecrets[0].name is "Registry": use a Kubernetes name',
+      '- acceptUnsealedUntil is "tomorrow": use an RFC 3339 timestamp, such as 2027-01-31T12:00:00Z, or leave it empty',
+      '- tracing.endpoint is "collector:4318": use a URL, such as http://collector.observability:4318, or leave it empty',
+      '- tracing.headersSecret is "Not_A_Name": use a Kubernetes name',
+      '- temporal.address is "https://temporal.example.com": use HOST:PORT without a scheme',
+      '- temporal.namespace is "x": use a Temporal namespace',
+      '- temporal.ui is "https://temporal.example.com/ui": use HOST:PORT without a scheme',
+      '- temporal.tls.caSecret is "Not_A_Name": use a Kubernetes name',
+      '- egress.allow[0] is "https://example.com/path": use one host',
+      '- egress.never[0] is "temporal.example.com": use HOST:PORT',
+      '- webhook.certificates.life is "90d": use whole hours, such as 2160h',
+      '- bridge.codec.origins[0] is "https://temporal.example.com/ui": use an origin without a path',
+      '- bridge.settings.plan-wait is "a while": use a duration, such as 500ms, 30s or 2m',
+      '- bridge.settings.previous-controller-namespace is "Old": use a Kubernetes namespace',
+      '- bridge.podDisruptionBudget.maxUnavailable is "half": use a number, or a percentage such as 50%',
+      '- worker.settings.build-id is "-": use at most 63 letters',
+      '- worker.extraEnv[0].name is "1A": use an environment variable name',
+      '- monitoring.podMonitor.interval is "often": use a duration',
+      '- networkPolicy.clusterRanges[0] is "10.0.0.1": use a CIDR, such as 10.244.0.0/16',
+      '- planNamespaces[0].name is "Shop": use a Kubernetes namespace',
+      '- planNamespaces[0].serviceAccounts[0] is "shop_dr": use a Kubernetes name',
+      '- planNamespaces[0].operators[0].name is "": use a name',
     ]) {
       expect(said).toContain(sentence);
     }
   });
 
-  it('that makes no sense beside others is told with what to do, all of them at once', async () => {
+  it('reports all conflicting values at once, with the fix', async () => {
     const said = await refusal(`
 image: { repository: 'registry.example.com:5000/drover:1.0', tag: '2.0', digest: 'sha256:${'a'.repeat(64)}' }
 temporal:
@@ -170,27 +170,27 @@ planNamespaces:
   - { name: shop, serviceAccounts: [a] }
   - { name: shop, serviceAccounts: [b], operators: [{ kind: ServiceAccount, name: ci }] }
 `);
-    expect(said).toContain('Drover cannot be installed like this:');
+    expect(said).toContain('Drover cannot be installed with these values:');
     for (const sentence of [
-      '- image.tag is "2.0", but image.digest decides which image is used: leave one of them empty',
-      '- image.repository is "registry.example.com:5000/drover:1.0": write it without tag and digest',
-      '- temporal.apiKey.secret is set, but TLS is off and the key would travel in the clear',
-      '- temporal.tls.clientSecret is set, but TLS is off and it would have no effect',
-      '- webhook.certificates.from is "secret", but webhook.certificates.secret is empty: name the Secret',
+      '- image.tag is "2.0", but image.digest takes precedence: leave one of them empty',
+      '- image.repository is "registry.example.com:5000/drover:1.0": remove the tag or digest',
+      '- temporal.apiKey.secret is set, but TLS is disabled and the key would be sent unencrypted',
+      '- temporal.tls.clientSecret is set, but has no effect while TLS is disabled',
+      '- webhook.certificates.from is "secret", but webhook.certificates.secret is empty: set it to a Secret',
       '- webhook.certificates.issuer is set, but certificates come from "secret"',
-      '- bridge.codec.enabled is true, but nothing is encrypted: name the ring of keys in encryption.secret',
+      '- bridge.codec.enabled is true, but encryption is disabled: set encryption.secret to the keyring Secret',
       '- bridge.settings.controller-identity is true, but worker.settings.controller-identity is false: ',
-      '- bridge.podDisruptionBudget.minAvailable is 2 of 2 replicas: no node with one of them could be drained',
-      '- bridge.extraEnv sets TEMPORAL_ADDRESS once more: use the value that it comes from',
-      '- worker.podDisruptionBudget.maxUnavailable is 0: no node with a replica could be drained',
-      '- worker.extraEnv sets A once more',
-      '- monitoring.podMonitor and monitoring.serviceMonitor are both enabled: every program would be scraped twice',
-      '- tracing.headersSecret is set, but there are no traces and it would have no effect',
-      '- monitoring.exemplars is true, but there are no traces to name: set tracing.endpoint',
-      '- networkPolicy.enabled is true, but networkPolicy.clusterRanges is empty: name the ranges',
-      '- planNamespaces names "drover-system", the namespace of Drover itself: its keys are there',
-      '- planNamespaces names "shop" twice: write all of it in one entry',
-      '- planNamespaces: the operator ServiceAccount "ci" has no namespace: write where it is',
+      '- bridge.podDisruptionBudget.minAvailable is 2 of 2 replicas: this would block node drains',
+      '- bridge.extraEnv sets TEMPORAL_ADDRESS a second time: use the chart value that controls it',
+      '- worker.podDisruptionBudget.maxUnavailable is 0: this would block node drains',
+      '- worker.extraEnv sets A a second time',
+      '- monitoring.podMonitor and monitoring.serviceMonitor are both enabled: every component would be scraped twice',
+      '- tracing.headersSecret is set, but has no effect while tracing is disabled',
+      '- monitoring.exemplars is true, but tracing is disabled: set tracing.endpoint',
+      '- networkPolicy.enabled is true, but networkPolicy.clusterRanges is empty: list the cluster\'s pod and Service CIDRs',
+      '- planNamespaces lists "drover-system", which is Drover\'s own namespace and holds its keys',
+      '- planNamespaces lists "shop" twice: merge the entries',
+      '- planNamespaces: the operator ServiceAccount "ci" has no namespace: set its namespace field',
       '- planNamespaces is set, but rbac.create is false and nothing would be granted',
     ]) {
       expect(said).toContain(sentence);
@@ -199,7 +199,7 @@ planNamespaces:
 });
 
 describe('the Temporal development server', () => {
-  it('is reached by the bridge and the worker, and by nothing else', async () => {
+  it('is reachable only from the bridge and the worker', async () => {
     const objects = parseAllDocuments(await rendered(helm, '--values', TEMPORAL_DEV_VALUES)).map(
       (document) => document.toJS({ maxAliasCount: -1 }) as (KubeObject & { spec: object }) | null,
     );
@@ -229,7 +229,7 @@ describe('the Temporal development server', () => {
       );
   });
 
-  it('is refused beside the values of another Temporal, and with malformed values', async () => {
+  it('is rejected with malformed values, or with values for another Temporal server', async () => {
     const stderr = await refusal(`
 temporal:
   dev: { enabled: true, image: '', storage: { size: lots, className: Fast } }
@@ -241,9 +241,9 @@ temporal:
       '- temporal.address is "temporal-frontend.temporal:7233", but temporal.dev.enabled connects Drover to the development server: leave the address empty',
       '- temporal.ui is "temporal.example.com:443", but the development server',
       '- temporal.tls.enabled is true, but the development server of temporal.dev.enabled has no TLS',
-      '- temporal.dev.image is "": write an image',
-      '- temporal.dev.storage.size is "lots": write a size with a unit',
-      '- temporal.dev.storage.className is "Fast": write a name of Kubernetes',
+      '- temporal.dev.image is "": use an image',
+      '- temporal.dev.storage.size is "lots": use a size with a unit',
+      '- temporal.dev.storage.className is "Fast": use a Kubernetes name',
     ]) {
       expect(stderr).toContain(sentence);
     }

@@ -1,4 +1,4 @@
-/** Plays the kubelet for the volumes of a pod: each mount becomes a folder below a root. */
+/** Simulates the kubelet's volume mounts: each mount becomes a folder below a root folder. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../../kube/client.js';
@@ -9,7 +9,7 @@ interface Source {
   serviceAccountToken?: { audience: string; path: string };
 }
 
-/** What of a pod matters here. */
+/** The fields of a pod spec that these tests use. */
 export interface PodSpec {
   serviceAccountName: string;
   containers: {
@@ -27,12 +27,12 @@ interface Place {
   pod: PodSpec;
 }
 
-/** Makes the mounts of a pod's container below `root`. */
+/** Creates the mounts of a pod's first container below `root`. */
 export async function mountVolumes(place: Place, root: string): Promise<void> {
   const { containers, volumes = [] } = place.pod;
   for (const { name, mountPath } of containers[0]?.volumeMounts ?? []) {
     const volume = volumes.find((each) => each.name === name);
-    if (volume === undefined) throw new Error(`the pod mounts ${name}, and has no such volume`);
+    if (volume === undefined) throw new Error(`the pod mounts volume ${name}, but does not define it`);
     await mkdir(join(root, mountPath), { recursive: true });
     for (const source of volume.projected?.sources ?? [volume])
       for (const [path, content] of await filesOf(place, source))
