@@ -1,4 +1,4 @@
-/** The longest run that the contract admits. */
+/** Tests the longest run that the contract allows. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isTerminalItem } from '../../api/core/phase.js';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
@@ -9,9 +9,9 @@ import type { Stack } from '../support/stack.js';
 import { SIZES, tell } from './sizes.js';
 
 const MIB = 1024 * 1024;
-/** What is kept of an answer. */
+/** The part of a response body that is recorded. */
 const BODY = 'z'.repeat(1000);
-/** Temporal warns at 10,240 events and ends a workflow at 51,200; and at 50 MiB. */
+/** Temporal warns at 10,240 events, and terminates a workflow at 51,200 events or 50 MiB. */
 const EVENTS = 20_000;
 const BYTES = 20 * MIB;
 
@@ -26,7 +26,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-it('succeeds with each effect once and in order, its status below 1 MiB, what is left out in Temporal, and no history near a limit [S6.9]', async () => {
+it('the longest run has each effect once and in order, keeps its status below 1 MiB and the omitted data in Temporal, and stays far from the history limits [S6.9]', async () => {
   const { stages, actions } = SIZES;
   await stack.workflow('calls', {
     parameters: [{ name: 'stage', type: 'string', required: true }],
@@ -61,7 +61,7 @@ it('succeeds with each effect once and in order, its status below 1 MiB, what is
   expect(status?.stageStatuses).toHaveLength(stages);
 
   const bytes = Buffer.byteLength(JSON.stringify(status));
-  tell(`status ${Math.round(bytes / 1024)} KiB; ${status?.omitted ?? 'nothing left out'}`);
+  tell(`status ${Math.round(bytes / 1024)} KiB; ${status?.omitted ?? 'nothing omitted'}`);
   expect(bytes).toBeLessThan(MIB);
   const workflowId = status?.temporal?.workflowId ?? '';
   if (stages * actions * BODY.length > MIB) expect(status?.omitted).toContain(`in the run "${workflowId}"`);
@@ -78,7 +78,7 @@ it('succeeds with each effect once and in order, its status below 1 MiB, what is
     expect(historyLength, id).toBeLessThan(EVENTS);
     expect(historySize, id).toBeLessThan(BYTES);
   }
-  tell(`${events} events in ${ids.length} histories, the largest of ${Math.round(largest / 1024)} KiB`);
+  tell(`${events} events in ${ids.length} histories; the largest is ${Math.round(largest / 1024)} KiB`);
 
   const last = stageWorkflowId(workflowId, stages - 1);
   const { events: told } = await stack.temporal.workflow.getHandle(last).fetchHistory();

@@ -1,4 +1,4 @@
-/** Memory of bridge and worker, and how much of it an installation gives them. */
+/** Reads the memory usage and memory limits of the bridge and worker. */
 import { readFile } from 'node:fs/promises';
 import { parseAllDocuments } from 'yaml';
 import { canMeasure, resetPeak, usageOf } from '../../bench/lib/processes.js';
@@ -10,9 +10,9 @@ const PROGRAMS: readonly Program[] = ['bridge', 'worker'];
 const MIB: Record<string, number> = { Ki: 1 / 1024, Mi: 1, Gi: 1024 };
 
 /**
- * The memory limit, in MiB, that the manifests set for a program.
+ * Reads the memory limit, in MiB, that the manifests set for a component.
  *
- * @throws Error when they set none: then nothing bounds it
+ * @throws Error if they do not set exactly one
  */
 export async function memoryLimit(program: Program): Promise<number> {
   const path = `deploy/programs/${program}.yaml`;
@@ -35,25 +35,24 @@ interface Manifest {
   };
 }
 
-/** Resident memory in MiB, now and at most since the last look. Empty where that cannot be read. */
+/** Current resident memory and its peak since the last reading, in MiB. Empty on platforms that cannot measure it. */
 export type Memory = Partial<Record<Program, { rssMiB: number; peakMiB: number }>>;
 
-/** Looks at both programs and begins their peaks anew. */
+/** Reads the memory usage of both components and resets their peaks. */
 export async function lookAtMemory({ pids }: Endpoints): Promise<Memory> {
   if (!canMeasure) return {};
   const memory: Memory = {};
   for (const program of PROGRAMS) {
     const pid = pids[program];
-    if (pid === null) throw new Error(`the ${program} does not run`);
+    if (pid === null) throw new Error(`the ${program} is not running`);
     const usage = await usageOf(pid);
-    if (usage === undefined) throw new Error(`the ${program}, process ${pid}, is gone`);
+    if (usage === undefined) throw new Error(`the ${program} (process ${pid}) has exited`);
     memory[program] = { rssMiB: usage.rssMiB, peakMiB: usage.peakMiB };
     await resetPeak(pid);
   }
   return memory;
 }
 
-/** For people. */
 export const memoryText = (memory: Memory): string =>
   Object.entries(memory)
     .map(

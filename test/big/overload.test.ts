@@ -1,4 +1,4 @@
-/** Far more at once than a machine can do at once: nothing is lost, nothing happens twice, and a cancel does not wait. */
+/** Overloads the machine with executions. Nothing may be lost or repeated, and cancellation must stay fast. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isTerminalExecution } from '../../api/core/phase.js';
@@ -14,13 +14,13 @@ import type { Load } from './load.js';
 import { lookAtMemory, memoryLimit, memoryText } from './memory.js';
 import { SIZES, tell } from './sizes.js';
 
-/** Work that was put off until it is quiet is done by then. */
+/** The time for deferred work to finish after the load ends. */
 const CALM_MS = 20_000;
-/** The end of a cancelled run, on a machine that has work for many minutes. */
+/** The maximum time to cancel a run on a machine with many minutes of backlog. */
 const CANCEL_SECONDS = 30;
-/** What is kept of executions that have ended may not be much; the rest is what a collector has not returned yet. */
+/** The factor by which the bridge's memory may grow. It allows for garbage that has not been collected yet. */
 const FLAT = 2;
-/** Parts of how many executions have ended when a cancel is tried. */
+/** The fractions of finished executions at which the test cancels a run. */
 const MOMENTS = [0.1, 0.4, 0.7];
 
 let stack: Stack;
@@ -32,7 +32,9 @@ afterAll(() => recorder.close());
 
 const endpoints = servers.endpoints;
 
-/** A call; of some workflows also an object, or a Job. All are named like the execution. */
+/**
+ * Every workflow makes an HTTP call, and some also create an object or a Job. Each effect carries the execution's name.
+ */
 function workflow(index: number): DRWorkflowSpec {
   const call = http('call', `${recorder.url}/burst/{{ .executionName }}`);
   const object: Action = {
@@ -68,7 +70,7 @@ const hasJob = (index: number): boolean => (index % SIZES.workflows) % 25 === 2;
 const workflows = () =>
   Array.from({ length: SIZES.workflows }, (_, index) => ({ name: `w-${index}`, spec: workflow(index) }));
 
-/** Names of the objects of a kind that runs have made, by what names their execution, each as often as it is there. */
+/** Returns the execution name of each ConfigMap or Job that the runs created, including duplicates. */
 async function made(kind: 'ConfigMap' | 'Job'): Promise<string[]> {
   const { items } = await stack.kube.list(
     { apiVersion: kind === 'Job' ? 'batch/v1' : 'v1', kind },
@@ -80,7 +82,7 @@ async function made(kind: 'ConfigMap' | 'Job'): Promise<string[]> {
 const isWaiting = (execution: DRPlanExecution | undefined): boolean =>
   execution?.status?.temporal === undefined && !isTerminalExecution(execution?.status?.phase);
 
-/** Every effect of those that have succeeded once, and of the others none. */
+/** Asserts that the given executions had each effect once, and that no other execution had any. */
 async function expectEffects(ended: readonly (Load & { index: number })[]): Promise<void> {
   const names = ended.map(({ name }) => name);
   const called = new Map<string, Set<string | undefined>>();
@@ -96,14 +98,14 @@ async function expectEffects(ended: readonly (Load & { index: number })[]): Prom
   expect(await made('Job')).toEqual(withJob.sort());
 }
 
-describe(`plans that executions share`, () => {
+describe('executions that share plans', () => {
   beforeAll(async () => {
     stack = await openStack('shared');
   });
-  // What it has made stays: to remove it would be work beside what comes next, and the servers go in the end.
+  // Skip the cleanup: it would add load to the next test, and the servers are removed afterwards.
   afterAll(() => stack.temporal.connection.close());
 
-  it('every execution runs, or is refused because its plan is busy, none is lost, each effect happens once [S6.12]', async () => {
+  it('each run or are rejected because the plan is busy, with none lost and each effect once [S6.12]', async () => {
     const plans = Array.from({ length: Math.min(SIZES.plans, SIZES.executions) }, (_, index) => `p-${index}`);
     await prepare(stack, workflows(), plans);
     const load = Array.from({ length: SIZES.executions }, (_, index) => ({
@@ -121,7 +123,7 @@ describe(`plans that executions share`, () => {
     await running.close();
     const ran = load.filter(({ name }) => statusOf(name)?.phase === 'Succeeded');
     tell(
-      `${ran.length} ran, ${running.refused.size} were not let in, ${load.length - ran.length - running.refused.size} found their plan busy`,
+      `${ran.length} ran, ${running.refused.size} were rejected by admission, ${load.length - ran.length - running.refused.size} found their plan busy`,
     );
     for (const { name, plan } of load) {
       const status = statusOf(name);
@@ -130,7 +132,7 @@ describe(`plans that executions share`, () => {
       expect(said, name).toMatch(new RegExp(`plan "${plan}" is in use: .*"e-\\d+"`));
       if (status !== undefined) expect(condition({ status }, 'Succeeded')?.reason).toBe('PlanBusy');
     }
-    // However many come at once, a plan runs the first of them.
+    // Each plan runs at least one execution, no matter how many arrive at once.
     expect(new Set(ran.map(({ plan }) => plan)).size).toBe(plans.length);
     await expectEffects(ran);
     for (const plan of [plans[0], plans.at(-1)]) {
@@ -141,14 +143,14 @@ describe(`plans that executions share`, () => {
   });
 });
 
-describe(`executions with a plan of their own`, () => {
+describe('executions that each have their own plan', () => {
   beforeAll(async () => {
     stack = await openStack('burst');
     recorder.requests.length = 0;
   });
   afterAll(() => stack.temporal.connection.close());
 
-  it('are all run, each effect once, within the memory that is granted, while what is cancelled ends within seconds [S6.13]', async () => {
+  it('all run with each effect once and within the memory limits, and can be cancelled within seconds [S6.13]', async () => {
     const load = Array.from({ length: SIZES.executions }, (_, index) => ({
       name: `e-${index}`,
       plan: `p-${index}`,
@@ -186,7 +188,7 @@ describe(`executions with a plan of their own`, () => {
     const running = await createAll(stack, load, { startDeadlineSeconds: 86_400 });
     const rate = load.length / running.createdIn;
     tell(
-      `${load.length} executions created in ${running.createdIn.toFixed(0)} s (${rate.toFixed(0)}/s); ${running.openThen} open then, ${running.again} asked to try again`,
+      `${load.length} executions created in ${running.createdIn.toFixed(0)} s (${rate.toFixed(0)}/s); ${running.openThen} unfinished at that point, ${running.again} requests retried`,
     );
 
     const waits: { what: string; seconds: number }[] = [];
@@ -203,7 +205,7 @@ describe(`executions with a plan of their own`, () => {
         cancelled.map(async ({ what, name }) => {
           const seconds = await cancel(stack, running.watch, name);
           const { status } = running.watch.objects.get(name)?.object ?? {};
-          tell(`after ${part * 100} %: cancel of one that ${what}: ${seconds.toFixed(1)} s`);
+          tell(`after ${part * 100}%: cancelled an execution that ${what} in ${seconds.toFixed(1)} s`);
           expect(status?.phase).toBe('Cancelled');
           waits.push({ what, seconds });
         }),
@@ -215,9 +217,9 @@ describe(`executions with a plan of their own`, () => {
     tell(`drained after ${seconds.toFixed(0)} s: ${memoryText(peak)}`);
     await sleep(CALM_MS);
     const after = await lookAtMemory(endpoints);
-    tell(`at rest: ${memoryText(after)}`);
+    tell(`idle: ${memoryText(after)}`);
     const more = difference(await answers(stack.kube), asked);
-    tell(`answers of the API server: ${JSON.stringify(more)}`);
+    tell(`API server responses: ${JSON.stringify(more)}`);
     await running.close();
 
     const phases = load.map(({ name }) => [name, running.watch.objects.get(name)?.object.status?.phase]);
@@ -226,14 +228,14 @@ describe(`executions with a plan of their own`, () => {
     expect(recorder.requests.filter(({ path, aborted }) => path.startsWith('/long/') && !aborted)).toEqual(
       [],
     );
-    // It was more than could be done at once, so that something had to wait.
+    // The load exceeded the capacity, so some executions had to wait.
     expect(running.openThen).toBeGreaterThan(load.length / 2);
     expect(waits.filter(({ what }) => what === 'waits')).not.toEqual([]);
-    for (const wait of waits) expect(wait.seconds, `one that ${wait.what}`).toBeLessThan(CANCEL_SECONDS);
+    for (const wait of waits) expect(wait.seconds, `cancellation of an execution that ${wait.what}`).toBeLessThan(CANCEL_SECONDS);
     for (const program of ['bridge', 'worker'] as const) {
-      expect(peak[program]?.peakMiB ?? 0, `peak of the ${program}`).toBeLessThan(limits[program]);
+      expect(peak[program]?.peakMiB ?? 0, `peak memory of the ${program}`).toBeLessThan(limits[program]);
     }
     expect(after.bridge?.rssMiB ?? 0).toBeLessThan((before.bridge?.rssMiB ?? 1) * FLAT);
-    expect((more.refused ?? 0) / (more.all ?? 1), 'part of answers 429').toBeLessThan(0.01);
+    expect((more.refused ?? 0) / (more.all ?? 1), 'fraction of 429 responses').toBeLessThan(0.01);
   });
 });

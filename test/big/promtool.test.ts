@@ -1,4 +1,6 @@
-/** What Prometheus' own tool says of metrics, alert rules and dashboards. Every night: its first build takes minutes. */
+/**
+ * Checks the metrics, alert rules and dashboards with promtool. Runs nightly, because building promtool takes minutes.
+ */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,19 +21,19 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-describe.each(['bridge', 'worker'] as const)('what the %s exports [S5.54]', (program) => {
-  it('is well-formed to promtool', async () => {
+describe.each(['bridge', 'worker'] as const)('the metrics of the %s [S5.54]', (program) => {
+  it('pass promtool check metrics', async () => {
     const page = await (await fetch(servers.endpoints.metrics[program] ?? '')).text();
     expect(page).toContain(`drover_ready{program="${program}"}`);
     const { text } = await promtool.run(['check', 'metrics'], page);
-    // Node's own metrics were named by others, and so were some of Temporal's SDK.
+    // Drover does not control the names of the metrics of Node.js and the Temporal SDK.
     const ours = text.split('\n').filter((line) => line !== '' && !/^(nodejs|process|temporal)_/.test(line));
     expect(ours).toEqual([]);
   });
 });
 
 describe('alert rules', () => {
-  it('are sound to promtool', async () => {
+  it('pass promtool check rules', async () => {
     const { code, text } = await promtool.run(['check', 'rules', '--lint=all', '--lint-fatal', ALERTS]);
     expect(text).toMatch(/SUCCESS: \d+ rules found/);
     expect(code, text).toBe(0);
@@ -44,7 +46,7 @@ describe('alert rules', () => {
 });
 
 describe('dashboards', () => {
-  it('read by expressions that promtool can parse', async () => {
+  it('use expressions that promtool can parse', async () => {
     const expressions = DASHBOARDS.flatMap(({ uid, rows }) =>
       rows.flatMap(({ panels }) =>
         panels.flatMap(({ queries }) =>

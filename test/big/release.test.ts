@@ -1,4 +1,7 @@
-/** What `npm run release:dry` makes, and what can be installed from that alone. Every night: archives take a minute. */
+/**
+ * Tests the output of `npm run release:dry`, and installs from it. Runs nightly, because the archives take a minute to
+ * build.
+ */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { lstat, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
@@ -24,7 +27,7 @@ const here = `${process.platform}-${ARCHITECTURES[process.arch] ?? process.arch}
 const { version } = JSON.parse(await readFile('package.json', 'utf8')) as { version: string };
 
 let scratch: string;
-/** The release, and nothing else. */
+/** The folder that contains only the release. */
 let release: string;
 const file = (name: string): string => join(release, name);
 const archiveOf = (target: string): string => `drover-${version}-${target}`;
@@ -39,7 +42,7 @@ beforeAll(async () => {
 afterAll(() => rm(scratch, { recursive: true, force: true }));
 
 describe('a release', () => {
-  it('has all files, each with its digest, and a signature of these', async () => {
+  it('contains all files, their checksums and a signature of the checksums', async () => {
     const names = await readdir(release);
     const checked = ['SHA256SUMS', 'SHA256SUMS.minisig', 'drover.pub'];
     const made = [
@@ -58,11 +61,11 @@ describe('a release', () => {
     }
   });
 
-  it('is signed as OpenSSL understands it', async () => {
+  it('has a signature that OpenSSL verifies', async () => {
     const [, key = ''] = (await readFile(file('drover.pub'), 'utf8')).split('\n');
     const [, line = ''] = (await readFile(file('SHA256SUMS.minisig'), 'utf8')).split('\n');
     const at = (name: string): string => join(scratch, name);
-    // The raw key in the form of X.509, whose beginning is the same for all Ed25519 keys.
+    // Wrap the raw key in X.509 format. The prefix is the same for all Ed25519 keys.
     const raw = Buffer.from(key, 'base64').subarray(10);
     await writeFile(at('key.der'), Buffer.concat([Buffer.from('302a300506032b6570032100', 'hex'), raw]));
     await writeFile(at('signature'), Buffer.from(line, 'base64').subarray(10));
@@ -79,7 +82,7 @@ describe('a release', () => {
     await expect(verify(Buffer.concat([sums, Buffer.from('\n')]))).rejects.toThrow();
   });
 
-  it('comes out the same when it is made again, but for its signature', async () => {
+  it('is reproducible, except for its signature', async () => {
     const again = join(scratch, 'again');
     const args = ['dist/scripts/release.js', '--dry', '--to', again, '--only', here];
     await run(process.execPath, args, { maxBuffer: MAX_BUFFER });
@@ -87,7 +90,7 @@ describe('a release', () => {
       expect(await readFile(join(again, name)), name).toEqual(await readFile(file(name)));
   });
 
-  it('names what each archive is made of, and holds the native part of its own platform alone', async () => {
+  it('has an SBOM in each archive, and only the native module of the archive\'s platform', async () => {
     for (const { name, platform } of TARGETS) {
       const { stdout } = await run('tar', ['-tzf', file(`${archiveOf(name)}.tar.gz`)], {
         maxBuffer: MAX_BUFFER,
@@ -99,7 +102,7 @@ describe('a release', () => {
       expect(natives[0]).toContain(platform.arch === 'x64' ? 'x86_64' : 'aarch64');
       for (const part of ['sbom.cdx.json', 'THIRD-PARTY-NOTICES.txt', 'LICENSE', 'drover', 'kubectl-dr'])
         expect(files, name).toContain(`${archiveOf(name)}/${part}`);
-      // Nobody but its owner may change a file, and what only bundles is not passed on.
+      // Build tools are not shipped.
       expect(files.filter((path) => /node_modules\/(@swc|terser|rolldown|typescript)\//.test(path))).toEqual(
         [],
       );
@@ -107,10 +110,10 @@ describe('a release', () => {
   });
 });
 
-describe('the command line of an archive', () => {
+describe('the CLI in an archive', () => {
   let folder: string;
   const drover = async (args: string[], program = join(folder, 'drover')): Promise<string> => {
-    // Nothing of this tree: Node alone, and what the system has.
+    // Use only Node.js and system tools, and nothing from this checkout.
     const env = {
       PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
       HOME: homedir(),
@@ -124,7 +127,7 @@ describe('the command line of an archive', () => {
     folder = join(scratch, archiveOf(here));
   });
 
-  it('is found through links, also as a plugin of kubectl', async () => {
+  it('runs through symlinks, also as a kubectl plugin', async () => {
     await symlink(join(archiveOf(here), 'kubectl-dr'), join(scratch, 'kubectl-dr'));
     await symlink(join(scratch, 'kubectl-dr'), join(scratch, 'kubectl-dr-again'));
     expect((await drover(['--version'])).trim()).toBe(version);
@@ -132,7 +135,7 @@ describe('the command line of an archive', () => {
     expect((await lstat(join(folder, 'drover'))).mode & 0o777).toBe(0o755);
   });
 
-  it('says what is missing without Node', async () => {
+  it('reports that Node.js is missing', async () => {
     const args = ['-c', `DROVER_NODE=no-such-node '${join(folder, 'drover')}' --version`];
     await expect(run('/bin/sh', args)).rejects.toMatchObject({
       code: 3,
@@ -140,7 +143,7 @@ describe('the command line of an archive', () => {
     });
   });
 
-  it('brings up the embedded default, runs a plan, undoes it, and takes all down', async () => {
+  it('starts the local environment, runs and reverts a plan, and shuts down', async () => {
     const data = ['--data-dir', join(scratch, 'data')];
     await drover(['up', ...data, '--ephemeral', '--yes']);
     try {
@@ -159,8 +162,8 @@ describe('the command line of an archive', () => {
   });
 });
 
-describe('chart and definitions of a release', () => {
-  it('are those of the tree with the released image, and the API server takes the definitions', async () => {
+describe('the chart and CRDs of a release', () => {
+  it('match the checkout except for the image, and the API server accepts the CRDs', async () => {
     const helm = await openHelm({ home: join(scratch, 'helm'), progress: () => undefined });
     const packed = file(`drover-${version}.tgz`);
     const args = ['--namespace', 'drover-system', '--set', 'crds.install=true'];

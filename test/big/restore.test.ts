@@ -1,6 +1,6 @@
 /**
- * Backup and restore after losses, on real control planes and Temporals: into an empty control plane and an empty Temporal,
- * into an empty control plane beside the old Temporal, and Temporal alone.
+ * Tests recovery on real control planes and Temporal servers, after the loss of both, of the control plane only, and of
+ * Temporal only.
  */
 import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -29,16 +29,16 @@ import { tell } from './sizes.js';
 
 const SECRET = 'site';
 const SITE_NAMESPACE = 'default';
-/** Only what a bridge has looked at tells that it leaves something alone. */
+/** Sweep often: the test can only show that the bridge leaves a run alone after a sweep has happened. */
 const SWEEPS_OFTEN = { DROVER_ORPHAN_INTERVAL: '500ms', DROVER_ORPHAN_CONFIRM: '1s' };
 
 let stack: Stack;
 let recorder: Recorder;
-/** The cluster that survives: what plans change is there. */
+/** The surviving cluster, which holds the objects that the plans change. */
 let site: UpResult & { dataDir: string; kube: KubeClient };
 let archive: string;
 const planes: string[] = [];
-/** Executions by plan: one for each restore, one that waits, one for the loss of Temporal. */
+/** Executions by plan: one for each restore, one that is still waiting, and one for the loss of Temporal. */
 const ran = new Map<string, DRPlanExecution>();
 
 const newDataDir = async (): Promise<string> => {
@@ -48,7 +48,7 @@ const newDataDir = async (): Promise<string> => {
 };
 const connect = (kubeconfig: string): KubeClient => createKubeClient(loadKubeConfig({ file: kubeconfig }));
 
-/** A control plane, with its own Temporal or with the old one; with bridge and worker, or without. */
+/** Starts a control plane, with a new or the existing Temporal server, and optionally a bridge and a worker. */
 const plane = (dataDir: string, options: { temporal?: string; programs: boolean }): Promise<UpResult> =>
   up({
     dataDir,
@@ -69,7 +69,7 @@ const onSite = async (name: string): Promise<unknown> => {
   const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: SITE_NAMESPACE, name };
   return (await site.kube.get<KubeObject & { data?: Record<string, string> }>(key))?.data?.['at'];
 };
-/** The team's own Secret, which no backup of Drover has. */
+/** Creates the team's own Secret, which a Drover backup does not include. */
 const giveSecret = async (kube: KubeClient): Promise<void> => {
   await kube.create({
     apiVersion: 'v1',
@@ -79,7 +79,7 @@ const giveSecret = async (kube: KubeClient): Promise<void> => {
   });
 };
 
-/** Calls, which can be undone by a call, and a change of an object on the site that survives. */
+/** Runs a plan that makes a reversible HTTP call and changes an object in the surviving cluster. */
 async function runMove(plan: string): Promise<void> {
   const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: plan, namespace: SITE_NAMESPACE } };
   await site.kube.create({ ...object, data: { at: 'a' } });
@@ -120,7 +120,7 @@ beforeAll(async () => {
   archive = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
   const taken = await droverIn(servers.dataDir, 'backup', archive, '--with-secrets');
   expect(taken, taken.err).toMatchObject({ code: 0 });
-  expect(taken.err).toContain('executions had not ended');
+  expect(taken.err).toContain('executions had not finished');
 });
 afterAll(async () => {
   for (const dataDir of planes) await down({ dataDir, progress: () => undefined }).catch(() => undefined);
@@ -128,11 +128,11 @@ afterAll(async () => {
   await recorder?.close();
 });
 
-/** What stands in another control plane under the same name. */
+/** Reads an object of the test namespace from the given control plane. */
 const there = (kube: KubeClient, kind: string, name: string) => ({
   get: async <T>(): Promise<T> => {
     const found = await kube.get<T>({ apiVersion: API_VERSION, kind, namespace: stack.namespace, name });
-    if (found === undefined) throw new Error(`${kind} ${name} is not there`);
+    if (found === undefined) throw new Error(`${kind} ${name} does not exist`);
     return found;
   },
 });
@@ -157,7 +157,7 @@ async function revertIn(kube: KubeClient, plan: string): Promise<DRPlanExecution
   );
 }
 
-/** That the run of before is a record here that never starts, and that it can be undone. */
+/** Asserts that the restored execution is a record that does not run again, and that it can be reverted. */
 async function expectReverted(kube: KubeClient, plan: string): Promise<void> {
   const copy = await executionIn(kube, plan);
   const { uid } = ran.get(plan)?.metadata ?? {};
@@ -171,7 +171,7 @@ async function expectReverted(kube: KubeClient, plan: string): Promise<void> {
   expect(recorder.of(`/${plan}/call`)).toHaveLength(1);
 }
 
-/** The same where nothing was restored: only Temporal has forgotten everything. */
+/** Asserts that an execution can be reverted in the original cluster after Temporal has lost its data. */
 async function expectRevertedHere(plan: string): Promise<void> {
   const revert = await revertIn(stack.kube, plan);
   expect(revert.status, revert.status?.message).toMatchObject({ phase: 'Succeeded' });
@@ -179,7 +179,7 @@ async function expectRevertedHere(plan: string): Promise<void> {
   expect(recorder.effects(`/${plan}/undo`)).toBe(1);
 }
 
-/** That what ran when the backup was taken is over here, and its plan free. */
+/** Asserts that the copy of the execution that was active at backup time has failed, and that its plan is unlocked. */
 async function expectOver(kube: KubeClient): Promise<void> {
   const copy = await poll(
     () => executionIn(kube, 'waits'),
@@ -187,21 +187,21 @@ async function expectOver(kube: KubeClient): Promise<void> {
   );
   expect(copy.status).toMatchObject({ reason: 'RestoredCopy' });
   expect(copy.status?.message).toContain(
-    `it ran as "${ran.get('waits')?.status?.temporal?.workflowId ?? ''}"`,
+    `it was running as "${ran.get('waits')?.status?.temporal?.workflowId ?? ''}"`,
   );
   const plan = await there(kube, 'DRPlan', 'waits').get<{ status?: { currentExecution?: unknown } }>();
   expect(plan.status?.currentExecution).toBeUndefined();
 }
 
 describe('a restore', () => {
-  it('into an empty control plane and an empty Temporal, under a live bridge: records, and their revert [S5.60]', async () => {
+  it('into an empty control plane and Temporal, with a running bridge, yields records that can be reverted [S5.60]', async () => {
     const dataDir = await newDataDir();
     const began = performance.now();
     const { kubeconfig, endpoints } = await plane(dataDir, { programs: true });
     const kube = connect(kubeconfig);
     const isUp = performance.now();
     const missing = await droverIn(dataDir, 'restore', archive, '--yes');
-    expect(missing.err).toMatch(/the cluster lacks namespace.*nothing was restored/s);
+    expect(missing.err).toMatch(/the cluster is missing namespace.*nothing was restored/s);
     expect(missing.code).toBe(3);
     const restored = await droverIn(dataDir, 'restore', archive, '--create-namespaces', '--yes');
     expect(restored, restored.err).toMatchObject({ code: 0 });
@@ -214,7 +214,7 @@ describe('a restore', () => {
     );
     const plan = await there(kube, 'DRPlan', 'plane-lost').get<{ status?: object }>();
     expect(plan.status).toMatchObject({ phase: 'Executed' });
-    // Nothing but that revert has run in the new Temporal.
+    // Only the revert has run in the new Temporal server.
     const connection = await Connection.connect({ address: endpoints.temporal });
     const ids: string[] = [];
     const temporal = new Client({ connection, namespace: endpoints.temporalNamespace });
@@ -225,7 +225,7 @@ describe('a restore', () => {
     await down({ dataDir, progress: () => undefined });
   });
 
-  it('into an empty control plane beside the old Temporal: its open runs are listed, and never swept [S5.60]', async () => {
+  it('into an empty control plane with the old Temporal lists the open runs and never sweeps them [S5.60]', async () => {
     const dataDir = await newDataDir();
     const old = ran.get('waits')?.status?.temporal?.workflowId ?? '';
     const { kubeconfig } = await plane(dataDir, { temporal: servers.temporal, programs: false });
@@ -248,11 +248,11 @@ describe('a restore', () => {
     const { status } = await stack.temporal.workflow.getHandle(old).describe();
     expect(status.name).toBe('RUNNING');
     const doctor = await droverIn(dataDir, 'doctor');
-    expect(doctor.out).toMatch(new RegExp(`runs of other clusters .*of cluster ${id}: .*${old}`));
+    expect(doctor.out).toMatch(new RegExp(`runs of other clusters .*for cluster ${id}: .*${old}`));
     await down({ dataDir, progress: () => undefined });
   });
 
-  it('of Temporal alone, empty: what ran is ended by hand, and what had ended is reverted [S5.15] [S5.61]', async () => {
+  it('with an empty Temporal lets the user end active runs and revert finished ones [S5.15] [S5.61]', async () => {
     const second = await startSecondTemporal();
     try {
       const elsewhere = { TEMPORAL_ADDRESS: second.address };
@@ -281,7 +281,10 @@ describe('a restore', () => {
   });
 });
 
-/** A run of the new cluster whose execution is taken away by force: its own bridge sweeps it. @returns its id */
+/**
+ * Starts a run in the new cluster and force-deletes its execution, so that the bridge sweeps it. @returns the workflow
+ * ID
+ */
 async function leaveOrphan(kube: KubeClient): Promise<string> {
   const { namespace } = stack;
   const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name: 'orphan' };
@@ -294,7 +297,7 @@ async function leaveOrphan(kube: KubeClient): Promise<string> {
     () => kube.get<DRPlanExecution>(key),
     (now) => now?.status?.stageStatuses?.[0]?.phase === 'Running',
   );
-  // Both at once: the bridge must not see it being deleted.
+  // Remove the finalizer first, so that the bridge does not see the execution terminating.
   await kube.patch(key, { metadata: { finalizers: null } }, { kind: 'merge' });
   expect(started?.metadata.finalizers).toContain(FINALIZERS.execution);
   await kube.delete(key);

@@ -1,4 +1,4 @@
-/** Runners and engines killed at any moment, at each request, and with contents as large as they may be. */
+/** Kills runners and engines at random times and at each request, and tests the largest allowed contents. */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -17,7 +17,7 @@ import { tell } from './sizes.js';
 
 const STRIKES = 60;
 const RESOURCES = 8;
-/** Set to repeat a run. */
+/** Set `DROVER_BIG_SEED` to reproduce a run. */
 const SEED = Number(process.env.DROVER_BIG_SEED ?? Date.now() % 1_000_000);
 
 let rig: Rig;
@@ -27,7 +27,7 @@ beforeEach(async () => {
 });
 afterEach(() => rig.close());
 
-/** Numbers from 0 to 1 that follow from a seed. */
+/** A seeded generator of numbers from 0 to 1. */
 function random(seed: number): () => number {
   let state = seed;
   return () => {
@@ -36,12 +36,12 @@ function random(seed: number): () => number {
   };
 }
 
-/** One resource after the other, so that a moment falls between any two of them. */
+/** Resources that are created in sequence, so that a kill can fall between any two of them. */
 const chain = Array.from({ length: RESOURCES }, (_, index) =>
   noting(`r${index}`, { seconds: 0.1, ...(index > 0 && { after: `r${index - 1}` }) }),
 ).join('');
 
-/** Starts a runner again where none has begun, and salvages, as a worker does, until it is over. */
+/** Does what a worker does until the operation is over: salvages it, and restarts the runner if it has not begun. */
 async function settle(apply: Piece): Promise<void> {
   for (;;) {
     const end = await apply.salvage();
@@ -63,7 +63,7 @@ async function checkNothingLost(apply: Piece): Promise<string> {
   const verdict = verdictOf(result);
   const inState = (await rig.stateResources()).map(({ name }) => name);
   const inDoubt = result.inDoubt.map(({ address }) => address.replace('terraform_data.', ''));
-  // Whatever was begun is in the final state, or it is said that nobody knows.
+  // Every created resource is in the final state or is reported as in doubt.
   for (const name of created) expect([...inState, ...inDoubt]).toContain(name);
   for (const name of inState) expect(created).toContain(name);
   if (verdict.phase === 'applied') expect(inState).toHaveLength(RESOURCES);
@@ -74,7 +74,7 @@ async function checkNothingLost(apply: Piece): Promise<string> {
     : `${verdict.phase} ${'reason' in verdict ? verdict.reason : ''}`;
 }
 
-it(`loses nothing and does nothing twice in ${STRIKES} strikes at random moments [T8.6] [T8.9] [T16.2]`, async () => {
+it(`loses and repeats nothing in ${STRIKES} kills at random times [T8.6] [T8.9] [T16.2]`, async () => {
   tell(`seed ${SEED}`);
   const next = random(SEED);
   const ends: Record<string, number> = {};
@@ -113,7 +113,7 @@ it.each(
     'POST state',
     'PUT result',
   ].flatMap((request) => [[request, 'before'] as const, [request, 'after'] as const]),
-)('loses nothing where the runner dies at %s, %s it is answered [T16.2]', async (request, when) => {
+)('loses nothing if the runner dies at %s, %s the response [T16.2]', async (request, when) => {
   const apply = await rig.planned({ files: chain });
   const struck = rig.killAt(apply, request, when);
   const pid = await apply.start();
@@ -124,7 +124,7 @@ it.each(
   expect(await checkNothingLost(apply)).not.toBe('');
 });
 
-it('a plan that dies at any request is lost or revoked, and leaves no engine [T7.4]', async () => {
+it('a plan whose runner dies at any request is lost or revoked, and leaves no engine running [T7.4]', async () => {
   for (const request of [
     'GET artefact/archive',
     'POST begin',
@@ -143,7 +143,7 @@ it('a plan that dies at any request is lost or revoked, and leaves no engine [T7
   }
 });
 
-it('a state of almost 256 MiB is mirrored and becomes final, and the runner stays small [T8.4]', async () => {
+it('mirrors and finalizes a state of almost 256 MiB with little runner memory [T8.4]', async () => {
   const apply = await rig.planned({
     files: `variable "pad" { default = "" }\n${noting('first')}\nresource "terraform_data" "large" {\n  depends_on = [terraform_data.first]\n  input      = join(terraform_data.first.id, [for i in range(130) : var.pad])\n}\n${noting('last', { seconds: 2, after: 'large' })}`,
     variables: [{ key: 'pad', value: 'x'.repeat(1_000_000) }],
@@ -151,7 +151,7 @@ it('a state of almost 256 MiB is mirrored and becomes final, and the runner stay
   const pid = await apply.start();
   let largest = 0;
   const result = await pollFor(
-    'the end',
+    'the apply to finish',
     async () => {
       const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
       largest = Math.max(largest, Number(/VmHWM:\s+(\d+)/.exec(status)?.[1] ?? 0));
@@ -167,12 +167,12 @@ it('a state of almost 256 MiB is mirrored and becomes final, and the runner stay
   expect(largest).toBeLessThan(200 * 1024);
 });
 
-it('a line of 9 MB is cut and says so [T1.6]', async () => {
+it('truncates a 9 MB log line and marks it as truncated [T1.6]', async () => {
   const plan = await rig.plan({
     files: `output "long" {\n  value = join("", [for i in range(9) : var.pad])\n}\nvariable "pad" {}\n`,
     variables: [{ key: 'pad', value: 'x'.repeat(1_000_000) }],
   });
   await plan.start();
   expect(verdictOf(await plan.result())).toEqual({ phase: 'planned', hasChanges: true });
-  expect(await plan.log()).toMatch(/… \(cut: the line has 9\d{6} bytes\)\n/);
+  expect(await plan.log()).toMatch(/… \(truncated: the line has 9\d{6} bytes\)\n/);
 });

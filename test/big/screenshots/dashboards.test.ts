@@ -1,6 +1,6 @@
 /**
- * The dashboards as they are shipped, on a real Prometheus that scrapes real programs under load: every panel has something to
- * show, or says why not. `DROVER_RECORD=1` writes their pictures into docs/images.
+ * Tests the shipped dashboards on a real Prometheus that scrapes real components under load. Every panel must have data
+ * or a no-data text. `DROVER_RECORD=1` writes the screenshots to docs/images.
  */
 import { copyFile, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,7 +15,7 @@ import { http, openStack } from '../../support/stack.js';
 import { drive, prepareLane, SHAPES } from '../availability/lanes.js';
 import { startPrometheus, type Prometheus } from './prometheus.js';
 
-/** What is read of a panel in Grafana's format. */
+/** The fields of a Grafana panel that the test uses. */
 interface Panel {
   title: string;
   gridPos: { y: number; h: number };
@@ -24,7 +24,7 @@ interface Panel {
 }
 
 const LOAD_MS = 90_000;
-/** A row of Grafana's grid with its gap. */
+/** The height of a Grafana grid row, including the gap. */
 const ROW_PIXELS = 38;
 const PAGE = [
   'test/big/screenshots/dashboard.html',
@@ -48,7 +48,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Runs of four shapes, and runs that fail. */
+/** Generates load: runs of four shapes, and runs that fail. */
 async function load(): Promise<void> {
   const [stack, recorder] = await Promise.all([openStack('dashboards'), startRecorder()]);
   const over = AbortSignal.timeout(LOAD_MS);
@@ -86,11 +86,11 @@ async function withLines(panel: Panel) {
 async function picture(name: string, url: string, height: number): Promise<void> {
   const file = join(process.env.DROVER_RECORD === '1' ? resolve('docs/images') : folder, `${name}.png`);
   await openChromium().picture(url, file, { width: 1280, height });
-  expect((await stat(file)).size, 'bytes of a page that is not empty').toBeGreaterThan(50_000);
+  expect((await stat(file)).size, 'the screenshot must not be blank').toBeGreaterThan(50_000);
 }
 
 it.each(DASHBOARDS)(
-  '$title: each panel has lines that can be told apart, or says what it means to have none',
+  '$title: each panel has distinctly named series or a no-data text',
   async ({ uid }) => {
     const shipped = JSON.parse(await readFile(`deploy/observability/dashboards/${uid}.json`, 'utf8')) as {
       panels: Panel[];
@@ -113,12 +113,12 @@ it.each(DASHBOARDS)(
   },
 );
 
-it('every alert can be evaluated on what the programs export, and none fires while they are well', async () => {
+it('every alert can be evaluated on the exported metrics, and none fires while the components are healthy', async () => {
   const { data } = (await (await fetch(`${prometheus.url}/api/v1/rules`)).json()) as {
     data: { groups: { rules: { name: string; health: string; state: string }[] }[] };
   };
   const rules = data.groups.flatMap((group) => group.rules);
-  // Debian's build has the older pages only.
+  // Debian's build has only the classic UI.
   const page = (await fetch(`${prometheus.url}/alerts`)).ok ? 'alerts' : 'classic/alerts';
   await picture('drover-alerts', `${prometheus.url}/${page}`, 1550);
   expect(rules.length).toBeGreaterThan(10);

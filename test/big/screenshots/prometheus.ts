@@ -1,4 +1,4 @@
-/** A real Prometheus that scrapes every second and evaluates the alerts as they are shipped. */
+/** A real Prometheus that scrapes every second and evaluates the shipped alerts. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFile, writeFile } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { choosePorts } from '../../../local/ports.js';
 import { ALERTS } from '../../../scripts/observability/files.js';
 import { poll } from '../../support/poll.js';
 
-/** One line of an answer: its labels, and seconds with values. */
+/** One series of a query result: its labels, and pairs of time in seconds and value. */
 export interface Series {
   metric: Record<string, string>;
   values: [number, string][];
@@ -16,12 +16,15 @@ export interface Series {
 
 export interface Prometheus {
   url: string;
-  /** The values of each second since its start, up to `end`. @throws Error with what it says of a query that fails */
+  /** Runs a range query from startup to `end`, in steps of one second. @throws Error if the query fails */
   range(query: string, end: number): Promise<Series[]>;
   close(): Promise<void>;
 }
 
-/** @param targets URLs of metrics, by program @throws Error that says what to install */
+/**
+ * @param targets metrics URLs by component
+ * @throws Error if Prometheus is not installed
+ */
 export async function startPrometheus(folder: string, targets: Record<string, string>): Promise<Prometheus> {
   const config = {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
@@ -31,7 +34,7 @@ export async function startPrometheus(folder: string, targets: Record<string, st
       static_configs: [{ targets: [new URL(url).host] }],
     })),
   };
-  // Its page of alerts shows the path.
+  // Use a relative path, because the alerts page shows it.
   await copyFile(ALERTS, join(folder, 'alerts.yaml'));
   await writeFile(join(folder, 'prometheus.yml'), stringify(config));
   const { prometheus: port } = await choosePorts({

@@ -1,6 +1,6 @@
 /**
- * The pictures of the manual, made from what runs. `DROVER_RECORD=1` writes them into docs/images; else they are made and
- * looked at, so that what they show keeps existing. Every night: they need a browser.
+ * Takes the manual's screenshots from a running system. `DROVER_RECORD=1` writes them to docs/images. Otherwise they
+ * are only checked, so that they stay reproducible. Runs nightly, because it needs a browser.
  */
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
@@ -27,9 +27,9 @@ import type { Stack } from '../../support/stack.js';
 import { shown } from './terminal.js';
 
 const run = promisify(execFile);
-/** A page with all pictures stays small. */
+/** Keeps a page that includes all screenshots small. */
 const MAX_BYTES = 300_000;
-/** An empty page has less. */
+/** A blank screenshot is smaller than this. */
 const MIN_BYTES = 20_000;
 const PLAN = 'move-web';
 
@@ -50,7 +50,7 @@ afterAll(async () => {
   if (root !== undefined) await rm(root, { recursive: true, force: true });
 });
 
-/** A plan of three stages that takes some seconds, so that there is something to watch. */
+/** Creates a three-stage plan that runs long enough to be watched. */
 async function bringShop(): Promise<void> {
   const apply = (name: string, data: Record<string, string>) => ({
     name,
@@ -85,7 +85,7 @@ const env = () => ({
   NO_COLOR: undefined,
   KUBECONFIG: undefined,
 });
-/** `drover` alone stands in the pictures. */
+/** Writes a `drover` wrapper, so that the screenshots show commands without extra flags. */
 async function bringCommand(dataDir: string, namespace: string): Promise<void> {
   await mkdir(join(root, 'bin'), { recursive: true });
   const text = `#!/bin/sh\ncd '${root}'\nexec '${process.execPath}' '${resolve('bin/drover.js')}' "$@" --data-dir '${dataDir}' -n '${namespace}'\n`;
@@ -112,8 +112,8 @@ async function terminalPicture(
   return text;
 }
 
-describe('pictures', () => {
-  it('of a run in a terminal: while it goes on, in the list, and as a tree', async () => {
+describe('screenshots', () => {
+  it('show a run in a terminal: live, in a list and as a tree', async () => {
     await bringCommand(servers.dataDir, stack.namespace);
     await run(join(root, 'bin', 'drover'), ['run', PLAN, '--name', 'move-web-1', '--yes']);
     const watched = await terminalPicture(
@@ -128,13 +128,13 @@ describe('pictures', () => {
     expect(tree).toMatch(/warm-up/);
   });
 
-  it("of that run in Temporal's Web UI, at the address that describe prints", async () => {
+  it('show that run in Temporal\'s Web UI, at the URL that describe prints', async () => {
     const { stdout } = await run(join(root, 'bin', 'drover'), ['describe', 'move-web-1']);
     const [address = ''] = /http:\S+\/workflows\/\S+/.exec(stdout) ?? [];
     await picture('web-ui-run.png', address, { width: 1280, height: 900 });
   });
 
-  it("of an operator's flows: a bootstrap, its tasks in the Web UI, and one that is stuck", async () => {
+  it('show an operator\'s flows: a bootstrap, its tasks in the Web UI, and a stuck flow', async () => {
     const stand = await openStand(oceanbase, {
       dataDir: join(root, '.drover'),
       operator: await oceanbaseOperator(),
@@ -167,7 +167,7 @@ describe('pictures', () => {
       'flow retry',
     );
     expect(await watching).toMatch(/ new .*wait[^]* bootstrapped [^]* running/);
-    // The page of an open run polls without end. Looks make the entity continue as new.
+    // The page of an open run never stops polling, so send refresh signals until the entity continues as new.
     const { client, connection } = await connectTemporal(stand.endpoints);
     onTestFinished(() => connection.close());
     const first = client.workflow.getHandle(workflowId, firstRunId);
@@ -179,7 +179,7 @@ describe('pictures', () => {
     await picture('web-ui-flow.png', page, { width: 1280, height: 1200 });
   });
 
-  it('of the front page of the manual', async () => {
+  it('show the front page of the manual', async () => {
     const site = join(root, 'site');
     await run(process.execPath, ['dist/scripts/site.js', '--to', site]);
     await picture('site.png', pathToFileURL(join(site, 'index.html')).href, { width: 1080, height: 680 });

@@ -1,11 +1,11 @@
-/** What a terminal shows, as a page that a browser can take a picture of. */
+/** Renders terminal output as an HTML page for a screenshot. */
 import { spawn } from 'node:child_process';
 import xterm from '@xterm/headless';
 import type { IBufferCell, Terminal } from '@xterm/headless';
 
 const COLUMNS = 118;
 const ROWS = 60;
-/** Of a character, in pixels of the page. */
+/** The size of a character cell, in pixels. */
 const LINE = 20;
 const CHARACTER = 8.43;
 const PADDING = 16;
@@ -14,15 +14,16 @@ const BRIGHT = ['#7f8896', '#ff8a94', '#b5e890', '#ffd68a', '#84c8ff', '#e29bf5'
 
 export interface Shown {
   html: string;
-  /** What it says, without colours. */
+  /** The screen's text, without colors. */
   text: string;
   size: { width: number; height: number };
 }
 
 /**
- * Runs a command line on a terminal, and keeps what is on the screen at a moment, or at its end.
+ * Runs a command in a terminal and captures the screen.
  *
- * @param options.when is asked with the screen's text whenever it changes; default: at the end
+ * @param options.when called with the screen's text on every change; the first match is captured. Default: capture on
+ *   exit
  */
 export async function shown(
   command: string,
@@ -34,7 +35,7 @@ export async function shown(
     allowProposedApi: true,
     convertEol: false,
   });
-  // `script` gives it a terminal, of this size.
+  // `script` provides a pseudo-terminal.
   const child = spawn('script', ['-qec', `stty cols ${COLUMNS} rows ${ROWS}; ${command}`, '/dev/null'], {
     cwd: options.cwd,
     env: { ...process.env, TERM: 'xterm-256color', ...options.env },
@@ -46,7 +47,7 @@ export async function shown(
     if (kept === undefined && options.when?.(textOf(terminal)) === true) kept = pageOf(terminal, command);
   }
   if (options.when !== undefined && kept === undefined)
-    throw new Error(`${command} never showed what was waited for; at its end:\n${textOf(terminal)}`);
+    throw new Error(`${command} never showed the expected output; the final screen was:\n${textOf(terminal)}`);
   return kept ?? pageOf(terminal, command);
 }
 
@@ -87,7 +88,7 @@ pre { margin: 0; padding: ${PADDING}px; color: #d8dee9; font: 14px/${LINE}px 'De
   };
 }
 
-/** Runs of cells that look alike are one element. */
+/** Merges adjacent cells with the same style into one element. */
 function lineOf(cells: readonly IBufferCell[]): string {
   const runs: { style: string; text: string }[] = [];
   for (const cell of cells) {

@@ -1,4 +1,4 @@
-/** Builds of Drover other than the one under test, each in a tree of its own, from real sources by the real build. */
+/** Builds other versions of Drover from source, each in its own folder. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -12,30 +12,30 @@ import { packageRoot } from '../../../runtime/package-root.js';
 const run = promisify(execFile);
 const MAX_BUFFER = 256 << 20;
 const BUILD_TIMEOUT_MS = 900_000;
-/** What a build does not read. */
+/** Folders that a build does not need. */
 const LEFT_OUT = new Set(['node_modules', 'dist', '.git', '.drover', 'test']);
 
 /** A built tree. */
 export interface Build {
-  /** For tables. */
+  /** The name in reports. */
   called: string;
   version: string;
   root: string;
 }
 
-/** Builds once, however often it is asked for. */
+/** Returns a function that builds on the first call only. */
 export function lazily(make: () => Promise<Build>): () => Promise<Build> {
   let made: Promise<Build> | undefined;
   return () => (made ??= make());
 }
 
-/** The tree that is under test, as it was built before. */
+/** The existing build of the checkout under test. */
 export async function thisBuild(): Promise<Build> {
   const root = packageRoot();
   return { called: 'this', version: await versionOf(root), root };
 }
 
-/** The same sources under another version, as a release with nothing but fixes would be. */
+/** Builds the same sources with another version, to simulate a compatible release. */
 export async function buildAs(version: string): Promise<Build> {
   const root = await mkdtemp(join(tmpdir(), 'drover-build-'));
   await cp(packageRoot(), root, {
@@ -43,14 +43,14 @@ export async function buildAs(version: string): Promise<Build> {
     filter: (path) => !LEFT_OUT.has(path.slice(packageRoot().length + 1).split('/')[0] ?? ''),
   });
   await mkdir(join(root, 'test'), { recursive: true });
-  // Hard links: the bundler looks for packages inside the tree.
+  // Use hard links, because the bundler resolves packages only inside the tree.
   await run('cp', ['-al', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]).catch(() =>
     run('cp', ['-a', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]),
   );
   return build(root, { called: version, version });
 }
 
-/** An older commit with the packages of its day, Temporal's SDK among them, under a version of its own. */
+/** Builds an older commit with its own dependencies, including the Temporal SDK, and gives it a version. */
 export async function buildOlder(revision: string, version: string): Promise<Build> {
   return buildRevision(await mkdtemp(join(tmpdir(), 'drover-older-')), revision, version);
 }
@@ -87,9 +87,10 @@ async function buildRevision(root: string, revision: string, version: string): P
 }
 
 /**
- * The last release, else the commit before there was a chart, which is the oldest whose programs fit those of today.
+ * Finds the last release or, if there is none, the commit before the chart was added. That is the oldest commit whose
+ * components are compatible with the current ones.
  *
- * @returns undefined where this tree has no history that goes back so far, as a shallow clone
+ * @returns undefined if the history does not go back that far, as in a shallow clone
  */
 export async function olderRevision(): Promise<string | undefined> {
   const tried = [
@@ -116,7 +117,7 @@ async function build(root: string, { called, version }: Omit<Build, 'root'>): Pr
   const file = join(root, 'package.json');
   const manifest = JSON.parse(await readFile(file, 'utf8')) as object;
   await writeFile(file, JSON.stringify({ ...manifest, version }));
-  // Not by a script of its package.json: an older one may be called otherwise.
+  // Do not use the package.json scripts, because an older commit may name them differently.
   for (const command of [
     ['node_modules/.bin/tsc', '-p', 'tsconfig.build.json', '--noCheck'],
     ['node', 'dist/scripts/bundle.js'],

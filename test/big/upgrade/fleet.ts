@@ -1,4 +1,4 @@
-/** Bridges and workers of several builds beside each other, started and stopped one by one as a rollout does it. */
+/** Runs bridges and workers of several builds together, and replaces them one at a time like a rolling update. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { choosePorts } from '../../../local/ports.js';
@@ -19,20 +19,19 @@ interface Member {
   record: ProcessRecord;
 }
 
-/** Programs that run now. */
 export interface Fleet {
-  /** Starts one of each and waits until both are ready. */
+  /** Starts a component and waits until it is ready. */
   start(program: Program, build: Build): Promise<void>;
-  /** Replaces the oldest program of another build: the new one is ready before the old one is told to stop. */
+  /** Replaces the oldest process of another build. The new process is ready before the old one is stopped. */
   replaceOne(program: Program, by: Build): Promise<void>;
   close(): Promise<void>;
 }
 
 const FILES = { bridge: 'crd-bridge', worker: 'worker' } as const;
-/** A worker is given this long for attempts that are under way. */
+/** The time that a stopping worker gets to finish its running attempts. */
 const GRACE_SECONDS = 3;
 
-/** An empty fleet on the servers of this file. */
+/** Creates an empty fleet on the test file's servers. */
 export function createFleet(): Fleet {
   let members: Member[] = [];
 
@@ -73,7 +72,7 @@ export function createFleet(): Fleet {
     start,
     async replaceOne(program, by) {
       const old = members.find((member) => member.program === program && member.build !== by);
-      if (old === undefined) throw new Error(`every ${program} is of build ${by.called} already`);
+      if (old === undefined) throw new Error(`every ${program} already runs build ${by.called}`);
       await start(program, by);
       await stopProcess(old.record, (GRACE_SECONDS + 15) * 1000);
       members = members.filter((member) => member !== old);
