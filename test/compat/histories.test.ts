@@ -25,7 +25,7 @@ describe('recorded histories', () => {
     const covered = recorded.filter((each) => each.state === state).map(({ workflowType }) => workflowType);
     expect(
       exportedTypes.filter((type) => !covered.includes(type)),
-      `workflow types without a ${state} history; see docs/operate/compatibility.md#add-a-workflow-type`,
+      `workflow types without a ${state} history; see docs/dev/compatibility-tests.md#add-a-workflow-type`,
     ).toEqual([]);
   });
 

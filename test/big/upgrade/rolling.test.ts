@@ -1,6 +1,6 @@
 /**
- * Programs are replaced one by one in the middle of 50 runs of all shapes, forwards and back: all runs end as they should,
- * and none repeats an effect. With two builds of today's sources, and with an older commit.
+ * Replaces the components one at a time during 50 runs of all shapes, as an upgrade and as a downgrade. Every run must
+ * reach its expected phase without repeating an effect. Uses two builds of the current sources, and an older commit.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { forAll } from '../../../bench/lib/load.js';
@@ -18,10 +18,10 @@ import type { Fleet } from './fleet.js';
 import { outcomeOf, prepare, SHAPE_NAMES, tableOf } from './shapes.js';
 import type { Journey, Outcome, Prepared } from './shapes.js';
 
-/** From its beginning to its end a run takes 15 s on an idle machine. */
+/** A run takes 15 s on an idle machine. */
 const PATIENCE_MS = 240_000;
 const PARALLEL = 6;
-/** What is replaced when, and the runs that begin just before. */
+/** The points of the rollout at which runs start, named after what has been replaced so far. */
 const MOMENTS = ['none', 'one worker', 'workers', 'one bridge', 'all'] as const;
 
 let stack: Stack;
@@ -42,7 +42,7 @@ afterAll(async () => {
   await stack.temporal.connection.close();
 });
 
-/** Replaces all programs in turn while runs go on. */
+/** Replaces all components one at a time while runs are active. */
 async function roll(from: Build, to: Build): Promise<Outcome[]> {
   fleet = createFleet();
   try {
@@ -83,7 +83,7 @@ async function roll(from: Build, to: Build): Promise<Outcome[]> {
   }
 }
 
-/** Runs that began before anything was replaced have been carried on by the other build: else nothing was shown. */
+/** Asserts that some of the earliest runs finished on the new build. Otherwise the test would prove nothing. */
 async function expectStruck(journeys: readonly Journey[], to: Build): Promise<void> {
   const runs = createRuns(stack.temporal);
   const early = journeys.filter(({ moment }) => moment === 'none');
@@ -94,7 +94,7 @@ async function expectStruck(journeys: readonly Journey[], to: Build): Promise<vo
     }),
   );
   const carriedOn = builds.filter((build) => build.startsWith(`${to.version}-`));
-  tell(`${carriedOn.length} of ${early.length} runs that began on the build before ended on ${to.version}`);
+  tell(`${carriedOn.length} of ${early.length} runs that started on the previous build finished on ${to.version}`);
   expect(carriedOn.length).toBeGreaterThan(0);
 }
 
@@ -105,21 +105,21 @@ function expectWhole(outcomes: readonly Outcome[]): void {
   expect(bad).toEqual([]);
 }
 
-describe('a rolling change of all programs in the middle of 50 runs', () => {
-  it('loses, repeats and holds up nothing on the way to the next release', async () => {
+describe('a rolling update of all components during 50 runs', () => {
+  it('loses, repeats and stalls nothing in an upgrade to the next release', async () => {
     expectWhole(await roll(here, await next()));
   });
 
-  it('nor on the way back', async () => {
+  it('loses, repeats and stalls nothing in a downgrade from the next release', async () => {
     expectWhole(await roll(await next(), here));
   });
 
-  it.skipIf(revision === undefined)('nor from an older commit', async () => {
+  it.skipIf(revision === undefined)('loses, repeats and stalls nothing in an upgrade from an older commit', async () => {
     const from = await older();
     expectWhole(await roll(from, here));
   });
 
-  it.skipIf(revision === undefined)('nor back to an older commit', async () => {
+  it.skipIf(revision === undefined)('loses, repeats and stalls nothing in a downgrade to an older commit', async () => {
     const to = await older();
     expectWhole(await roll(here, to));
   });

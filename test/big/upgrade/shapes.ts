@@ -1,4 +1,6 @@
-/** Runs of all shapes, each long enough that programs are replaced in the middle of it, and each with effects that are counted. */
+/**
+ * Runs of all shapes, with effects that can be counted. Each run is long enough to span the replacement of a component.
+ */
 import { errorMessage } from '../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Action, DRPlanExecution, DRPlanSpec } from '../../../api/plan/types.js';
@@ -7,31 +9,30 @@ import type { Recorder } from '../../support/recorder.js';
 import { condition, http } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
 
-/** A run that goes on. */
+/** A started run and its expected results. */
 export interface Journey {
   shape: string;
   moment: string;
   execution: DRPlanExecution;
-  /** Phase that it ends in. */
+  /** The expected terminal phase. */
   phase: 'Succeeded' | 'Failed';
-  /** Effects by path of the recorder: with how many keys each is to be called. */
+  /** The expected number of idempotency keys, by recorder path. */
   effects: Record<string, number>;
-  /** ConfigMaps that it makes, and Jobs. */
+  /** The ConfigMaps and the number of Jobs that the run must create. */
   configMaps: readonly string[];
   jobs: number;
-  /** Does what somebody outside has to do, and resolves then. */
+  /** Resolves when the test has done the manual step that the run needs, if any. */
   helped: Promise<void>;
 }
 
-/** What a shape is made with. */
 interface Ground {
   stack: Stack;
   recorder: Recorder;
-  /** Names of objects and paths begin with it. */
+  /** The prefix of object names and recorder paths. */
   id: string;
 }
 
-/** What a shape is: its plan, and what is to come of it. */
+/** A plan and its expected results. */
 interface Shape {
   actions: (ground: Ground) => Action[];
   plan?: Partial<DRPlanSpec>;
@@ -56,7 +57,6 @@ const once = (id: string, ...names: string[]): Record<string, number> =>
   Object.fromEntries(names.map((name) => [`/${id}/${name}`, 1]));
 const CHAIN = ['a', 'b', 'c', 'd', 'e', 'f'];
 
-/** All shapes. */
 const SHAPES: Record<string, Shape> = {
   chain: {
     actions: (ground) => CHAIN.map((name) => call(ground, name, '?delay=2500')),
@@ -112,7 +112,7 @@ const SHAPES: Record<string, Shape> = {
         job: {
           namespace: ground.stack.namespace,
           template: {
-            metadata: { labels: { journey: ground.id } },
+            metadata: { labels: { scenario: ground.id } },
             spec: {
               backoffLimit: 0,
               template: {
@@ -137,7 +137,7 @@ const SHAPES: Record<string, Shape> = {
   paused: {
     actions: (ground) => [
       wait('4s'),
-      // The first answer is an error, which nobody tries again but a person.
+      // The first response is an error, and only a manual retry repeats the call.
       call(ground, 'again', '?fail=1', { retryPolicy: { limit: 0 } }),
       wait('2s'),
     ],
@@ -177,24 +177,22 @@ const SHAPES: Record<string, Shape> = {
   },
 };
 
-/** Names of all shapes. */
 export const SHAPE_NAMES = Object.keys(SHAPES);
 
-/** Time within which a run gets to where it needs help. */
+/** The time for a run to reach the point where it needs a manual step. */
 const HELP_MS = 180_000;
 const later = (ms: number): Promise<void> =>
   new Promise((resolve) => {
     setTimeout(resolve, ms);
   });
 
-/** A run that is ready to begin. */
 export interface Prepared {
   shape: string;
   moment: string;
   begin(): Promise<Journey>;
 }
 
-/** Makes the plan of a run; of a revert, also the run that is reverted. Names begin with shape and moment. */
+/** Creates the plan of a run. For a revert, also runs the execution to revert. */
 export async function prepare(
   { stack, recorder }: Omit<Ground, 'id'>,
   { shape, moment, id }: { shape: string; moment: string; id: string },
@@ -225,7 +223,6 @@ export async function prepare(
   };
 }
 
-/** What has become of a run. */
 export interface Outcome {
   shape: string;
   moment: string;
@@ -234,7 +231,7 @@ export interface Outcome {
   stuck: string[];
 }
 
-/** Waits for the end of a run and looks at its effects. */
+/** Waits for a run to finish and checks its effects. */
 export async function outcomeOf(
   { stack, recorder }: Omit<Ground, 'id'>,
   journey: Journey,
@@ -264,14 +261,14 @@ export async function outcomeOf(
   }
   const { items } = await stack.kube.list(
     { apiVersion: 'batch/v1', kind: 'Job' },
-    { namespace, labelSelector: `journey=${execution.spec.planRef}` },
+    { namespace, labelSelector: `scenario=${execution.spec.planRef}` },
   );
   if (items.length < journey.jobs) outcome.lost.push('Job');
   if (items.length > journey.jobs) outcome.repeated.push(`${items.length} Jobs`);
   return outcome;
 }
 
-/** Shapes × moments; in each cell lost, repeated and stuck. */
+/** Formats a table of shapes by rollout points. Each cell counts the runs that were lost, repeated or stuck. */
 export function tableOf(outcomes: readonly Outcome[], moments: readonly string[]): string {
   const cell = (shape: string, moment: string): string => {
     const of = outcomes.filter((one) => one.shape === shape && one.moment === moment);

@@ -1,4 +1,4 @@
-/** Bridge, worker, command line and definitions of two releases beside each other, in both directions. */
+/** Tests version skew between the bridge, worker, CLI and CRDs of two releases, in both directions. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -29,7 +29,7 @@ const others: [string, () => Promise<Build>][] = [
     ? []
     : ([['an older commit', lazily(() => buildOlder(revision, '0.1.0'))]] satisfies typeof others)),
 ];
-/** Who is of the other build. */
+/** The parts that come from the other build. */
 type Part = 'bridge' | 'worker' | 'definitions';
 const skews = others.flatMap(([called, other]) =>
   ([['bridge'], ['worker'], ['bridge', 'worker'], ['bridge', 'definitions']] satisfies Part[][]).map(
@@ -56,7 +56,7 @@ afterAll(async () => {
 const define = async ({ root }: Build): Promise<void> =>
   applyDefinitions(stack.kube, await readObjects(join(root, 'deploy', 'crds')));
 
-/** The command line of a build. */
+/** Runs the CLI of a build. */
 function drover({ root }: Build, ...args: string[]): Promise<{ code: number; out: string }> {
   const all = [join(root, 'bin', 'drover.js'), ...args, '--kubeconfig', servers.kubeconfig];
   const env = { ...process.env, NO_COLOR: '1', TEMPORAL_ADDRESS: servers.temporal };
@@ -67,8 +67,8 @@ function drover({ root }: Build, ...args: string[]): Promise<{ code: number; out
   });
 }
 
-describe('releases beside each other', () => {
-  it.each(skews)('carry out runs of all shapes: %s beside today’s', async (title, build, parts: Part[]) => {
+describe('version skew', () => {
+  it.each(skews)('executes runs of all shapes with the %s', async (title, build, parts: Part[]) => {
     const other = await build();
     const of = (part: Part): Build => (parts.includes(part) ? other : here);
     const [bridge, worker, definitions] = [of('bridge'), of('worker'), of('definitions')];
@@ -92,10 +92,10 @@ describe('releases beside each other', () => {
     const bad = outcomes.filter(
       ({ lost, repeated, stuck }) => lost.length + repeated.length + stuck.length > 0,
     );
-    tell(`${title}: ${outcomes.length - bad.length} of ${outcomes.length} runs as they should be`);
+    tell(`${title}: ${outcomes.length - bad.length} of ${outcomes.length} runs had the expected result`);
     expect(bad).toEqual([]);
 
-    // Either command line understands what the other release shows, and starts what it carries out.
+    // Each CLI can start runs on the other release and read their status.
     const name = unique('cli');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
     for (const build of [here, bridge]) {

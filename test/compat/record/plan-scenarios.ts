@@ -7,7 +7,7 @@ import { action, BOUNDS, stages, untilCancelled, workflow, until } from '../../s
 import type { ScriptedWorker } from '../../support/scripted.js';
 
 const job = (name: string) => action(name, { type: 'Job' });
-/** An action between its hooks, written in another order than they run in. */
+/** An action and its hooks, deliberately not listed in execution order. */
 const hooksAround = (main: ReturnType<typeof action>) => [
   action('after', { type: 'Job', hook: 'post', hookType: 'post-install' }),
   main,
@@ -19,7 +19,7 @@ const hooksAround = (main: ReturnType<typeof action>) => [
   }),
 ];
 
-/** A workflow whose history is kept, with those of its stages. */
+/** A workflow whose history is recorded, together with those of its stages. */
 interface Recorded {
   handle: { workflowId: string };
   result(): Promise<{ stages: readonly unknown[] }>;
@@ -118,7 +118,7 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     await run.handle.signal('cancel');
     return run;
   },
-  /** A run of a workspace, that is cancelled while it applies. */
+  /** A workspace run that is cancelled while it applies. */
   async terraformAction(scripted) {
     const ref = { name: 'site-run', uid: 'u', workspace: 'site', phase: 'running' };
     let looks = 0;
@@ -147,7 +147,7 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     await run.handle.signal('cancel');
     return run;
   },
-  /** Hooks around the actions and around a revert, and what is cleaned up before and after. */
+  /** Hooks around the actions and around a revert, with cleanup before and after. */
   async hooked(scripted) {
     const list = stages({
       name: 'one',
@@ -172,7 +172,7 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
       undoStatuses: undo.map((item) => item.status),
     });
   },
-  /** The same hooks, going forward. */
+  /** The same hooks, without the revert. */
   async hooks(scripted) {
     return scripted.run({
       stages: stages({
@@ -181,7 +181,6 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
       }),
     });
   },
-  /** A batch of two actions per cluster, in three clusters, two at once. */
   async approved(scripted) {
     const asks = action('ask', { type: 'Approval', step: { kind: 'approval' } });
     const run = await scripted.run(
@@ -211,7 +210,7 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     await scripted.signal(`${run.handle.workflowId}/s0`, 'answer', answer);
     return run;
   },
-  async perCluster(scripted) {
+  /** A batch of two actions per cluster, in three clusters, two at a time. */ async perCluster(scripted) {
     const clusters = ['a', 'b', 'c'].map((name) => ({ cluster: `ns/${name}`, clusterId: `id-${name}` }));
     const targets = { kind: 'clusters', clusters } as const;
     const spread = (name: string) => action(name, { type: 'Subscription', perCluster: { limit: 2 } });
@@ -225,7 +224,7 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
       },
     );
   },
-  /** Run and stage are ended from outside; what the stage had begun is settled by a workflow of its own. */
+  /** The run and its stage are terminated externally, and a separate workflow settles the interrupted action. */
   async settled(scripted) {
     const { client, cluster } = scripted;
     const run = await scripted.run(
@@ -235,7 +234,7 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     await until(run, 'start slow');
     const stage = `${run.handle.workflowId}/s0`;
     await run.handle.terminate('from outside');
-    // The run may have taken its stage with it.
+    // Terminating the run may have terminated its stage already.
     await client.workflow
       .getHandle(stage)
       .terminate('from outside')

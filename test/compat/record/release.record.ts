@@ -32,6 +32,6 @@ it('records a backup, and a live and a finished history of every workflow type',
     .flatMap((type) => [`live ${type}`, `finished ${type}`]);
   expect(
     wanted.filter((each) => !recorded.includes(each)),
-    'no scenario produces these histories; see docs/operate/compatibility.md#add-a-workflow-type',
+    'no scenario produces these histories; see docs/dev/compatibility-tests.md#add-a-workflow-type',
   ).toEqual([]);
 }, 1_200_000);

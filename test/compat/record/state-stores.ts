@@ -23,7 +23,7 @@ export async function recordPostgresStore(sample: string): Promise<void> {
   try {
     const url = await server.database();
     await writeSample(sample, () => openPostgresBackend({ url, onTrouble: () => undefined }));
-    // pg_dump is beside the real server program, to which the PATH may only have a link.
+    // pg_dump is next to the real server binary, and the PATH may have only a link to that.
     const postgres = await realpath(join((await findPostgresPrograms()) ?? '', 'postgres'));
     const pgDump = join(dirname(postgres), 'pg_dump');
     const { stdout } = await promisify(execFile)(pgDump, ['--inserts', '--no-owner', '--no-privileges', url]);

@@ -1,4 +1,7 @@
-/** One keyring of every kind, each with something that was made under its keys. The keys protect nothing else. */
+/**
+ * One keyring of every kind, each with sample data that was signed or encrypted with its keys. The keys protect nothing
+ * else.
+ */
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
