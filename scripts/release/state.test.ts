@@ -60,7 +60,7 @@ describe('a working tree', () => {
   });
 });
 
-describe('notes', () => {
+describe('release notes', () => {
   it('are the changelog section of the release, including its subheadings', () => {
     expect(notesOf(CHANGELOG, '1.2.3')).toBe('New things.\n\n### Of the chart\n\nMore.');
     expect(notesOf(CHANGELOG, '1.2.2-rc.4')).toBe('Old things.');
