@@ -92,7 +92,7 @@ describe('addresses that are blocked by default', () => {
   );
 });
 
-describe('lists', () => {
+describe('allow and deny lists', () => {
   it('allows only listed names, and matches wildcards against subdomains only', () => {
     const options = { allow: ['api.example.org', '*.example.net'] };
     expect(refusal('https://api.example.org/', options)).toBeUndefined();

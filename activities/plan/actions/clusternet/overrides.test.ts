@@ -43,7 +43,7 @@ describe('checkOverrides', () => {
   });
 });
 
-describe('bodies', () => {
+describe('spec rendering', () => {
   it('renders override values structurally, so a parameter cannot inject a field', () => {
     const overrides = [{ name: 'o', type: 'MergePatch', value: '{"data": {"mode": "{{ .params.mode }}"}}' }];
     const body = localizationSpec({ name: 'l', namespace: 'n', feed, overrides }, scope);

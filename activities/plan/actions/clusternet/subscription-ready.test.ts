@@ -30,7 +30,7 @@ const waitsFor = (changes: Partial<SubscriptionState>): unknown => {
   return found.kind === 'waiting' ? found.for : found.kind;
 };
 
-describe('judge', () => {
+describe('Subscription readiness', () => {
   it('is ready when the Bases and Descriptions match the spec', () => {
     expect(judge(state(), before)).toEqual({ kind: 'ready', bindings: ['ns-a/a'], stale: [] });
   });

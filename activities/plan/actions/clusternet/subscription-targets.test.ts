@@ -48,7 +48,7 @@ describe('chooseTargets', () => {
   });
 });
 
-describe('outOfReach', () => {
+describe('unreachable clusters', () => {
   it('lists clusters that are not Ready or are unknown', () => {
     expect(outOfReach(['ns-a/site-a'], clusters)).toEqual([]);
     expect(outOfReach(['ns-a/site-a', 'ns-b/site-b', 'ns-c/gone'], clusters)).toEqual([

@@ -173,7 +173,7 @@ describe('requests', () => {
   });
 });
 
-describe('answers', () => {
+describe('responses', () => {
   const answering = async (
     status: number,
     headers: Record<string, string> = {},
