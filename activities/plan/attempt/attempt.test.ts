@@ -178,7 +178,7 @@ describe('progress notes of a running action [S3.14]', () => {
   });
 });
 
-describe('counting', () => {
+describe('attempt counting', () => {
   it('makes limit + 1 attempts, incrementing the round after each definite failure [S3.8]', async () => {
     const keys: string[] = [];
     const { outcome, failures } = await series(
@@ -236,7 +236,7 @@ describe('counting', () => {
     ['lost before it', { attempt: 2, heartbeatDetails: undefined }, 0],
     ['lost after refusals', { attempt: 4, heartbeatDetails: { failures: 2, round: 2, clearTo: 2 } }, 2],
     [
-      'unclear before another was lost',
+      'unclear and followed by a lost attempt',
       { attempt: 4, heartbeatDetails: { failures: 2, round: 1, clearTo: 1 } },
       1,
     ],

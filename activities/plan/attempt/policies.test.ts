@@ -35,7 +35,7 @@ it('uses cached policies while the API server is unavailable, and fails if there
   list.mockResolvedValueOnce({ items: [{ spec: { hosts: [] } }] });
   await policies.of('a');
   vi.advanceTimersByTime(5001);
-  expect((await policies.of('a')).refuseHost('x', 443)).toContain('none of the hosts');
+  expect((await policies.of('a')).refuseHost('x', 443)).toContain('not among the hosts');
   policies.forget();
   const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
   list.mockRejectedValueOnce(forbidden);

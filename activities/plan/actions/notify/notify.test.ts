@@ -331,7 +331,7 @@ const emailTo = (
 });
 const params = { site: 'b', who: 'boss@example.org' };
 
-describe('e-mail', () => {
+describe('email', () => {
   it('is sent as plain text, with the same Message-ID on every attempt', async () => {
     const server = await smtp();
     expect(await notify(emailTo(server.port), { params })).toMatchObject({
