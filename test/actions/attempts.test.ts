@@ -35,7 +35,7 @@ interface Call {
   closed: boolean;
 }
 const calls: Call[] = [];
-/** What the server answers to each call; null: nothing at all. */
+/** The status code that the server returns for each call. Null means that it never responds. */
 let answers: (number | null)[] = [];
 const server = createServer((request, response) => {
   const call: Call = { key: String(request.headers['idempotency-key']), closed: false };
@@ -142,7 +142,7 @@ function start(
 const rounds = (): number[] => calls.map(({ key }) => Number(key.slice(key.lastIndexOf('/') + 1)));
 
 describe('attempts on a real server', () => {
-  it('count failures exactly, each definite one in a round of its own [S3.3] [S3.8]', async () => {
+  it('count failures exactly and start a new round after each definite failure [S3.3] [S3.8]', async () => {
     const worker = await startWorker();
     const outcomes = await worker.runUntil(async () => {
       answers = [503, 503, 500, 200];
@@ -165,7 +165,7 @@ describe('attempts on a real server', () => {
     expect(rounds()).toEqual([0, 1, 2]);
   });
 
-  it('end in time, keep the key of what may have had its effect, and say so [S3.1] [S3.8]', async () => {
+  it('time out, keep the idempotency key, and report an unknown effect [S3.1] [S3.8]', async () => {
     const worker = await startWorker();
     answers = [null];
     const outcome = await worker.runUntil(async () =>
@@ -174,13 +174,13 @@ describe('attempts on a real server', () => {
     expect(outcome).toMatchObject({
       phase: 'Failed',
       reason: 'Timeout',
-      message: `failed after 2 attempts (last: POST ${url} has not answered)`,
+      message: `failed after 2 attempts (last: POST ${url} has not responded)`,
       effect: 'Unknown',
     });
     expect(rounds()).toEqual([0, 0]);
   });
 
-  it('stop at once with a cancel, and have an outcome [S5.30]', async () => {
+  it('stop immediately on cancellation and return an outcome [S5.30]', async () => {
     const worker = await startWorker();
     answers = [null];
     const { outcome, took } = await worker.runUntil(async () => {
@@ -192,7 +192,7 @@ describe('attempts on a real server', () => {
       return { outcome: result, took: Date.now() - asked };
     });
     expect(outcome).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Unknown', round: 0 });
-    // Far below the minutes it would wait; the figure itself is the benchmark's business.
+    // Far below the minutes that it would otherwise wait. The benchmark measures the exact latency.
     expect(took).toBeLessThan(15_000);
     await poll(() => calls[0]?.closed === true);
     expect(calls).toHaveLength(1);

@@ -59,7 +59,7 @@ afterAll(async () => {
   await bench.close();
 });
 
-/** Feeds carry the run's own namespace, so that runs do not meet. */
+/** Feeds use a namespace unique to this test run, so that concurrent runs do not collide. */
 const feed = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, namespace: `app-${id}` });
 const subscriptionKey = (name: string) => ({
   apiVersion: APPS,
@@ -103,7 +103,7 @@ async function basesOf(site: string): Promise<KubeObject[]> {
   return list.items;
 }
 
-/** What a site is told to run, by object name. */
+/** Returns the objects in a site's Descriptions, by name. */
 async function deployed(site: string): Promise<Record<string, unknown>> {
   const list = await bench.kube.list<KubeObject & { spec: { raw?: string[] } }>(
     { apiVersion: APPS, kind: 'Description' },
@@ -175,7 +175,7 @@ describe('Subscription', () => {
     expect(await deployed('a')).toEqual({});
   });
 
-  it('moves an application by a patch, waits for the new place only, and moves it back [S3.32] [S3.37]', async () => {
+  it('moves an application with a patch, waits only for the new cluster, and moves it back [S3.32] [S3.37]', async () => {
     const base = subscription({ name: 'moved', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
     const move = subscription({ operation: 'Patch', name: 'moved', subscribers: toSites('b') });
@@ -189,7 +189,7 @@ describe('Subscription', () => {
     await base.undo();
   });
 
-  it('does not take an old Success for the new spec [S3.37]', async () => {
+  it('ignores a Success that predates the new spec [S3.37]', async () => {
     const base = subscription({ name: 'stale', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
     await annotate('a', FAIL, 'image cannot be pulled');
@@ -218,7 +218,7 @@ describe('Subscription', () => {
     await base.undo();
   });
 
-  it('says what it waits for when the time is up', async () => {
+  it('reports what it was waiting for on timeout', async () => {
     const action = subscription(
       { name: 'never', feeds: [feed('no-such')], subscribers: toSites('a') },
       { timeoutMs: 3500 },
@@ -232,7 +232,7 @@ describe('Subscription', () => {
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('replaces by deleting first, and restores what was there [S3.30]', async () => {
+  it('replaces by deleting first, and restores the original on undo [S3.30]', async () => {
     const base = subscription({ name: 'again', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
     const old = (await getSubscription('again'))?.metadata.uid;
@@ -256,7 +256,7 @@ describe('Subscription', () => {
     await bench.kube.delete(subscriptionKey('again'));
   });
 
-  it('keeps what is deployed when the replacement is not valid', async () => {
+  it('keeps the deployed Subscription if the replacement is invalid', async () => {
     const base = subscription({ name: 'kept', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
     const action = subscription({
@@ -270,7 +270,7 @@ describe('Subscription', () => {
     await base.undo();
   });
 
-  it('warns when a cluster that is out of reach cannot confirm the stop [S3.41]', async () => {
+  it('warns when an unreachable cluster cannot confirm the stop [S3.41]', async () => {
     const base = subscription({ name: 'lost', feeds: [feed('web')], subscribers: toSites('a', 'b') });
     await base.run();
     await annotate('b', NOT_READY, 'yes');
@@ -282,7 +282,7 @@ describe('Subscription', () => {
     await narrow.capture();
     expect(await narrow.run()).toMatchObject({
       kind: 'succeeded',
-      message: containing(`StopUnconfirmed: ${siteNamespace('b')}/site-b is out of reach`),
+      message: containing(`StopUnconfirmed: ${siteNamespace('b')}/site-b is unreachable`),
     });
     await narrow.undo();
     await pollUntilEqual(async () => (await getSubscription('lost'))?.spec.subscribers, toSites('a', 'b'));
@@ -309,12 +309,12 @@ describe('Subscription', () => {
     ['no feeds', { name: 'x', subscribers: toSites('a') }, 'InvalidSpec'],
     ['both forms at once', { name: 'x', feeds: [feed('web')], spec: { feeds: [] } }, 'InvalidSpec'],
     ['an unknown operation', { name: 'x', operation: 'Move' }, 'InvalidOperation'],
-  ])('refuses %s before anything is sent [S3.39]', async (_name, block, reason) => {
+  ])('rejects %s before anything is sent [S3.39]', async (_name, block, reason) => {
     expect(await subscription(block).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect(await getSubscription('x')).toBeUndefined();
   });
 
-  it('takes an empty affinity as all clusters', async () => {
+  it('treats an empty affinity as all clusters', async () => {
     const action = subscription(
       { name: 'all', feeds: [feed('web')], subscribers: [{ clusterAffinity: {} }] },
       { waitReady: false },
@@ -335,7 +335,7 @@ describe('Localization', () => {
     await base.undo();
   });
 
-  it('takes effect at once by default, and is taken back [S3.31]', async () => {
+  it('takes effect immediately by default, and can be undone [S3.31]', async () => {
     const action = localization({
       name: 'promote',
       feed: feed('web'),
@@ -355,7 +355,7 @@ describe('Localization', () => {
     await pollUntilEqual(() => deployed('a'), { web: { mode: 'standby' } });
   });
 
-  it('patches only what is written, keeps labels and finalizers, and restores [S3.32]', async () => {
+  it('patches only the given fields, keeps labels and finalizers, and restores them on undo [S3.32]', async () => {
     const base = localization({
       name: 'patched',
       spec: { priority: 600, feed: feed('web'), overrides: override('data: {mode: first}') },
@@ -384,7 +384,7 @@ describe('Localization', () => {
     await base.undo();
   });
 
-  it('keeps ApplyNow when an apply leaves it out the second time', async () => {
+  it('keeps ApplyNow when a second apply omits it', async () => {
     const first = localization({
       operation: 'Apply',
       name: 'applied',
@@ -412,7 +412,7 @@ describe('Localization', () => {
     expect(await getLocalization('applied')).toBeUndefined();
   });
 
-  it('makes the delete of an ApplyLater one effective, and creates it again as it was', async () => {
+  it('makes the deletion of an ApplyLater Localization take effect, and recreates it unchanged on undo', async () => {
     const base = localization({
       name: 'later',
       overridePolicy: 'ApplyLater',
@@ -436,7 +436,7 @@ describe('Localization', () => {
     await bench.kube.delete(localizationKey('later'));
   });
 
-  it('refuses to be retargeted', async () => {
+  it('rejects a change of feed', async () => {
     const base = localization({ name: 'aimed', feed: feed('web'), overrides: override('data: {}') });
     await base.run();
     const action = localization({ operation: 'Patch', name: 'aimed', feed: feed('shop') });
@@ -451,12 +451,12 @@ describe('Localization', () => {
 
   it.each<[string, Omit<LocalizationAction, 'namespace'>, string]>([
     [
-      'a value that is no YAML',
+      'a value that is not valid YAML',
       { name: 'y', feed: feed('web'), overrides: override('{a: [') },
       'InvalidOverride',
     ],
     [
-      'a JSONPatch that is no list',
+      'a JSONPatch that is not a list',
       { name: 'y', feed: feed('web'), overrides: override('a: 1', 'JSONPatch') },
       'InvalidOverride',
     ],
@@ -472,12 +472,12 @@ describe('Localization', () => {
     ],
     ['no feed', { name: 'y' }, 'InvalidSpec'],
     ['Replace', { name: 'y', operation: 'Replace' }, 'InvalidOperation'],
-  ])('refuses %s', async (_name, block, reason) => {
+  ])('rejects %s', async (_name, block, reason) => {
     expect(await localization(block).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect(await getLocalization('y')).toBeUndefined();
   });
 
-  it('hints that nothing is in the namespace it is written to', async () => {
+  it('warns if its namespace has no ManagedCluster', async () => {
     const action = startLife(bench, localizations, {
       type: 'Localization',
       localization: { name: 'astray', namespace: bench.namespace, feed: feed('web') },

@@ -1,4 +1,4 @@
-/** What is there already is not touched by accident, and what an action did is undone to the last byte. */
+/** Actions do not change existing objects by accident, and an undo restores objects exactly. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Action } from '../../api/plan/types.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
@@ -9,7 +9,7 @@ let stack: Stack;
 beforeAll(async () => {
   stack = await openStack('objects');
 });
-/** Policies have no namespace that would take them along. */
+/** DRPolicies are cluster-scoped, so deleting the namespace does not remove them. */
 const policies: ObjectKey[] = [];
 afterAll(async () => {
   for (const policy of policies) await stack.kube.delete(policy);
@@ -67,7 +67,7 @@ const makeDeployment = (name: string) =>
       },
     ),
   );
-/** All of an object that a person has written. */
+/** Returns the user-specified parts of an object. */
 const written = ({ metadata, ...rest }: KubeObject) => ({
   ...rest,
   labels: metadata.labels,
@@ -76,10 +76,10 @@ const written = ({ metadata, ...rest }: KubeObject) => ({
 });
 
 describe('an Apply', () => {
-  it('takes nothing away from another of the same run, nor from one of another plan [F5] [S3.46]', async () => {
+  it('removes no fields set by another Apply of the same run or of another plan [S3.46]', async () => {
     const name = unique('old-site');
     await makeDeployment(name);
-    // Its controller has a word on it once.
+    // Wait for the Deployment controller, which annotates it once.
     const before = await poll(
       () => read('Deployment', name),
       (found) => found?.metadata.annotations !== undefined,
@@ -108,7 +108,7 @@ describe('an Apply', () => {
 });
 
 describe('a revert', () => {
-  it('gives back labels and annotations that were not there: absent [F6] [S3.17]', async () => {
+  it('removes labels and annotations that did not exist before [S3.17]', async () => {
     const name = unique('bare');
     await stack.create(configMap(name, { namespace: stack.namespace }, { site: 'a' }));
     const before = await read('ConfigMap', name);
@@ -130,8 +130,8 @@ describe('a revert', () => {
 });
 
 describe('a field that the kind does not have', () => {
-  it('is refused at once, with its path, by every operation, unless the action says otherwise [F7] [S3.50]', async () => {
-    // Admission would refuse the workflow: here the run itself is asked.
+  it('is rejected immediately, with its path, by every operation unless fieldValidation allows it [S3.50]', async () => {
+    // The admission webhook would reject the workflow. It is disabled so that the run itself is tested.
     const unreviewed = await openStack('typo', { admission: 'disabled' });
     const name = unique('typo');
     await unreviewed.create(configMap(name, { namespace: unreviewed.namespace }, {}));
@@ -166,7 +166,7 @@ describe('a field that the kind does not have', () => {
     await unreviewed.close();
   });
 
-  it('and a label that is no text are told at admission [F7]', async () => {
+  it('is rejected at admission, as is a non-string annotation', async () => {
     const manifest =
       'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: x, annotations: { enabled: yes } }\n';
     const spec = {
@@ -183,7 +183,7 @@ describe('a field that the kind does not have', () => {
 });
 
 describe('a manifest', () => {
-  it('may hold an object before its definition [F8] [S3.45]', async () => {
+  it('may list an object before its CRD [S3.45]', async () => {
     const group = `${unique('g')}.example.com`;
     const widget = { apiVersion: `${group}/v1`, kind: 'Widget', metadata: { name: 'w' }, spec: { size: 1 } };
     const definition = {

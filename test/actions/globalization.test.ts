@@ -44,12 +44,12 @@ afterAll(async () => {
 interface Glob extends KubeObject {
   spec: { overridePolicy: string; priority: number };
 }
-/** There is one of a name in the whole cluster. */
+/** Globalizations are cluster-scoped, so names must be unique to this test run. */
 const named = (name: string): string => `${name}-${sites.id}`;
 const get = (name: string) =>
   bench.kube.get<Glob>({ apiVersion: APPS, kind: 'Globalization', name: named(name) });
 
-/** What web says on both sites. */
+/** Returns the `mode` of the `web` ConfigMap on both sites. */
 async function modes(): Promise<unknown[]> {
   const both = await Promise.all([sites.deployed('a'), sites.deployed('b')]);
   return both.map((site) => (site.web as { mode?: string } | undefined)?.mode);
@@ -65,7 +65,7 @@ const globalization = ({ name, ...block }: GlobalizationAction): Life =>
 const merge = (value: string) => [{ name: 'mode', type: 'MergePatch', value }];
 
 describe('Globalization', () => {
-  it('takes effect on every cluster at once by default, and is taken back [S3.33]', async () => {
+  it('takes effect on every cluster immediately by default, and can be undone [S3.33]', async () => {
     const action = globalization({
       name: 'all',
       spec: { feed: sites.feed('web'), overrides: merge('data: {mode: "{{ .params.mode }}"}') },
@@ -85,7 +85,7 @@ describe('Globalization', () => {
     await pollUntilEqual(modes, ['standby', 'standby']);
   });
 
-  it('patches only what is written, restores it, and brings a deleted one back [S3.30] [S3.33]', async () => {
+  it('patches only the given fields, restores them, and recreates a deleted Globalization on undo [S3.30] [S3.33]', async () => {
     const base = globalization({
       name: 'some',
       operation: 'Apply',
@@ -118,12 +118,12 @@ describe('Globalization', () => {
     await pollUntilEqual(modes, ['standby', 'standby']);
     expect(await removal.undo()).toMatchObject({ kind: 'succeeded' });
     await pollUntilEqual(modes, ['first', 'standby']);
-    // What was recreated is not what the first action made, which so leaves it alone.
+    // The recreated object is not the one that the first action created, so that action's undo leaves it alone.
     await base.undo();
     await bench.kube.delete({ apiVersion: APPS, kind: 'Globalization', name: named('some') });
   });
 
-  it('hints that its affinity matches nothing', async () => {
+  it('warns if its affinity matches no cluster', async () => {
     const action = globalization({
       name: 'astray',
       spec: { feed: sites.feed('web'), clusterAffinity: sites.affinity('z') },
@@ -138,17 +138,17 @@ describe('Globalization', () => {
   it.each<[string, GlobalizationAction, string]>([
     ['no feed', { name: 'x', spec: { overrides: [] } }, 'InvalidSpec'],
     [
-      'a value that is no YAML',
+      'a value that is not valid YAML',
       { name: 'x', spec: { feed: { kind: 'ConfigMap' }, overrides: merge('{a: [') } },
       'InvalidOverride',
     ],
     ['Replace', { name: 'x', operation: 'Replace' }, 'InvalidOperation'],
-  ])('refuses %s [S3.33]', async (_name, block, reason) => {
+  ])('rejects %s [S3.33]', async (_name, block, reason) => {
     expect(await globalization(block).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect(await get('x')).toBeUndefined();
   });
 
-  it('refuses to be retargeted', async () => {
+  it('rejects a change of feed', async () => {
     const base = globalization({ name: 'aimed', spec: { feed: sites.feed('web') } });
     await base.run();
     const action = globalization({

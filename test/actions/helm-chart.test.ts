@@ -50,7 +50,7 @@ describe('HelmChart', () => {
     expect(await get('web')).toBeUndefined();
   });
 
-  it('is patched, and gets its version back [S3.30] [S3.36]', async () => {
+  it('is patched, and its version is restored on undo [S3.30] [S3.36]', async () => {
     const base = chart({ name: 'patched', operation: 'Apply', spec });
     await base.capture();
     await base.run();
@@ -68,7 +68,7 @@ describe('HelmChart', () => {
     expect(await get('patched')).toBeUndefined();
   });
 
-  it('that is not found is told with the reason, and undone all the same [S3.36]', async () => {
+  it('reports why the chart was not found, and can still be undone [S3.36]', async () => {
     await bench.kube.create({
       apiVersion: APPS,
       kind: 'HelmChart',
@@ -94,7 +94,7 @@ describe('HelmChart', () => {
     await bench.kube.delete(key('lost'));
   });
 
-  it('that a Subscription still names is not deleted, which is told in bounded time [S3.36]', async () => {
+  it('is not deleted while a Subscription refers to it, and reports that within a bounded time [S3.36]', async () => {
     const action = chart({ name: 'used', spec });
     await action.run();
     const subscription = {
@@ -117,7 +117,7 @@ describe('HelmChart', () => {
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('keeps the values that a Localization gives, which is told when it is written and when it is undone', async () => {
+  it('warns on run and on undo that the values from a Localization persist', async () => {
     const feed = { apiVersion: APPS, kind: 'HelmChart', name: 'valued', namespace: bench.namespace };
     const localize = (override: { value: string; overrideChart?: boolean }): Life =>
       startLife(
@@ -135,11 +135,11 @@ describe('HelmChart', () => {
         { timeoutMs: 20_000, params: {} },
       );
     const values = localize({ value: 'replicas: 3' });
-    const told = { kind: 'succeeded', message: containing('stay in it when the override goes') };
+    const told = { kind: 'succeeded', message: containing('remain after the override is deleted') };
     expect(await values.run()).toMatchObject(told);
     expect(await values.undo()).toMatchObject(told);
     const version = localize({ value: 'version: 2.0.0', overrideChart: true });
-    expect((await version.run()).message ?? '').not.toContain('stay in it');
+    expect((await version.run()).message ?? '').not.toContain('remain after');
     expect(await version.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
@@ -147,7 +147,7 @@ describe('HelmChart', () => {
     ['no repo', { name: 'x', spec: { chart: 'web', targetNamespace: 'shop' } }, 'InvalidSpec'],
     ['nothing to apply', { name: 'x', operation: 'Apply' }, 'InvalidSpec'],
     ['Replace', { name: 'x', operation: 'Replace', spec }, 'InvalidOperation'],
-  ])('refuses %s', async (_name, block, reason) => {
+  ])('rejects %s', async (_name, block, reason) => {
     expect(await chart(block).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect(await get('x')).toBeUndefined();
   });

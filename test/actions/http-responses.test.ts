@@ -1,4 +1,4 @@
-/** What an HTTP server answers is told as it is, and what was asked of one server goes to no other. */
+/** HTTP responses are reported accurately, and a request meant for one server is never sent to another. */
 import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
@@ -13,7 +13,7 @@ import type { Stack } from '../support/stack.js';
 
 let stack: Stack;
 let recorder: Recorder;
-/** The origin that others are redirected to. */
+/** The origin that redirects point to. */
 let elsewhere: Recorder;
 let odd: { url: string; server: Server };
 let banner: { url: string; server: TcpServer };
@@ -51,7 +51,7 @@ afterAll(async () => {
   await Promise.all([recorder.close(), elsewhere.close(), stack.close()]);
 });
 
-/** By name of the action. */
+/** Returns the status of the action with the given name. */
 const statusOf = (ended: DRPlanExecution, actions: readonly Action[], name: string) =>
   actionAt(
     ended,
@@ -69,7 +69,7 @@ const get = (name: string, url: string, more: Partial<Action> = {}): Action => (
 });
 
 describe('HTTP', () => {
-  it('tells redirects, bodies and what is no HTTP as they are [F15] [S3.21]', async () => {
+  it('reports redirects, bodies and non-HTTP responses accurately [S3.21]', async () => {
     const actions: Action[] = [
       http('login', to('/post?status=302', '/login')),
       {
@@ -125,19 +125,19 @@ describe('HTTP', () => {
     expect(of('asks-empty')).toMatchObject({ phase: 'Succeeded' });
     expect(of('packed')?.outputs?.httpResponse?.body).toBe('{"ok":true}');
 
-    // At the first attempt: nothing gets better by waiting.
+    // These fail on the first attempt, because a retry would not help.
     expect(of('banner')).toMatchObject({ phase: 'Failed', reason: 'InvalidResponse' });
     expect(of('banner')?.message).toContain('SSH-2.0');
     expect(of('no-tls')).toMatchObject({ phase: 'Failed', reason: 'TLSError' });
-    expect(of('no-tls')?.message).toMatch(/does not speak TLS; use http/);
+    expect(of('no-tls')?.message).toMatch(/does not speak TLS on this port; use http/);
     for (const name of ['banner', 'no-tls']) expect(of(name)?.retryCount ?? 0).toBe(0);
   });
 
-  it('takes no password in a URL, written or rendered, and shows it nowhere [F15] [S3.22]', async () => {
+  it('rejects a password in a literal or rendered URL, and never reveals it [S3.22]', async () => {
     const host = new URL(recorder.url).host;
     await expect(
       stack.workflow('written', { actions: [get('a', `http://admin:canary-word@${host}/`)] }),
-    ).rejects.toThrow(/user name or a password/);
+    ).rejects.toThrow(/user name or password/);
     await expect(
       stack.workflow('other-host', {
         actions: [
@@ -157,7 +157,7 @@ describe('HTTP', () => {
     expect(JSON.stringify(events.items)).not.toContain('canary-word');
   });
 
-  it('that was told to come back tomorrow says so at once, and when it goes on [F13] [F15]', async () => {
+  it('reports a 429 immediately instead of after its day-long Retry-After', async () => {
     await stack.simplePlan('later', [
       get('a', `${odd.url}/tomorrow`, { retryPolicy: { limit: 3, interval: '1s' } }),
     ]);

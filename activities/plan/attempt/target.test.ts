@@ -46,7 +46,7 @@ const open = (kube: KubeClient, egress: EgressOptions = {}, ref = { name: '{{ .p
   });
 
 describe('targets', () => {
-  it('keep a client as long as the Secret stays the same', async () => {
+  it('reuse a client until the Secret changes', async () => {
     const targets = createTargets(createEgressPolicy());
     const get = (kube: KubeClient) =>
       targets.open({ kubeconfigSecretRef: { name: 'site-b' } }, scope, {
@@ -60,7 +60,7 @@ describe('targets', () => {
     expect(first).toMatchObject({ identity: 'the user of the kubeconfig in Secret plans/site-b' });
   });
 
-  it('name what is missing', async () => {
+  it('report a missing Secret or key', async () => {
     expect(await open(home(), {}, { name: 'site-c' })).toMatchObject({
       reason: 'SecretNotFound',
       message: "Secret plans/site-c, referenced by target.kubeconfigSecretRef, does not exist; create it",
@@ -73,7 +73,7 @@ describe('targets', () => {
     });
   });
 
-  it('obey the egress policy, by address and by what a name resolves to', async () => {
+  it('obey the egress policy, both for addresses and for resolved names', async () => {
     expect(await open(home({ server: 'https://169.254.169.254' }))).toMatchObject({
       kind: 'failed',
       reason: 'EgressRefused',
@@ -91,7 +91,7 @@ describe('targets', () => {
     });
   });
 
-  it('are asked within the trace of the action', async () => {
+  it('send requests within the action\'s trace', async () => {
     const asked: string[] = [];
     const targets = createTargets(createEgressPolicy({ allowLoopback: true }), ({ method, server }, send) => {
       asked.push(`${method} ${server}`);
@@ -107,7 +107,7 @@ describe('targets', () => {
     expect(new Set(asked)).toEqual(new Set(['GET https://127.0.0.1:1']));
   });
 
-  it('name cluster and address when nothing answers', async () => {
+  it('report the cluster and address when the API server is unreachable', async () => {
     const opened = await open(home({ server: 'https://127.0.0.1:1' }), { allowLoopback: true });
     if ('kind' in opened) throw new Error(opened.message);
     await expect(opened.kube.resolve('v1', 'ConfigMap')).rejects.toMatchObject({

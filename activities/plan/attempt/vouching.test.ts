@@ -44,7 +44,7 @@ const unsealed = ({ run: { seal: _, ...run }, seals: __, ...task }: ActionTask):
   run,
 });
 
-/** Asks from an activity of a workflow. */
+/** Verifies a task from within an activity of the given workflow. */
 const from = (workflowId: string, vouching: Vouching, task: ActionTask): Promise<ActionTask> =>
   new MockActivityEnvironment({ workflowExecution: { workflowId, runId: 'r' } }).run(
     (given: ActionTask) => vouching.task(given),
@@ -53,29 +53,29 @@ const from = (workflowId: string, vouching: Vouching, task: ActionTask): Promise
 
 const vouching = createVouching({ sealer });
 
-describe('[F17] what a worker does', () => {
-  it('is what is sealed, from the run or its stage [S6.20]', async () => {
+describe('seal verification in the worker', () => {
+  it('accepts a sealed task only from its run or its own stage [S6.20]', async () => {
     for (const id of ['run', 'run/s0', 'run/s0/settle', 'run/r0/settle'])
       expect(await from(id, vouching, taskOf())).toEqual(taskOf());
-    await expect(from('run/s1', vouching, taskOf())).rejects.toMatchObject({ name: 'NotVouched' });
+    await expect(from('run/s1', vouching, taskOf())).rejects.toMatchObject({ name: 'SealRejected' });
   });
 
-  it('around what a run rolls back it does in mode Rollback', async () => {
+  it('uses mode Rollback for a task from a rollback stage', async () => {
     expect((await from('run/r0', vouching, taskOf())).run.mode).toBe('Rollback');
   });
 
-  it('waits for a key that it does not know', async () => {
+  it('waits if the seal key is unknown', async () => {
     const task = taskOf(ownSealer(new Date('2020-01-01')));
     await expect(from('run', vouching, task)).rejects.toMatchObject({
-      name: 'NotYetVouched',
+      name: 'SealNotYetVerified',
       reason: 'SealKeyUnknown',
     });
   });
 
-  it('for a run without seals it does only while the installation says so', async () => {
+  it('accepts an unsealed run only while the installation allows it', async () => {
     const old = unsealed(taskOf());
     await expect(from('run', vouching, old)).rejects.toMatchObject({
-      name: 'NotYetVouched',
+      name: 'SealNotYetVerified',
       reason: 'NotSealed',
       message: expect.stringContaining('DROVER_ACCEPT_UNSEALED_UNTIL') as string,
     });
@@ -83,16 +83,16 @@ describe('[F17] what a worker does', () => {
       createVouching({ sealer, acceptUnsealedUntil: new Date(Date.now() + ms) });
     await expect(from('run', until(-1), old)).rejects.toMatchObject({ reason: 'NotSealed' });
     expect(await from('anything', until(60_000), old)).toEqual(old);
-    // What has a seal is held to it all the same.
+    // A task that has a seal is still verified.
     const forged = {
       ...taskOf(),
       name: 'b',
       body: { action: { name: 'b', type: 'HTTP' as const }, params: {} },
     };
-    await expect(from('run', until(60_000), forged)).rejects.toMatchObject({ name: 'NotVouched' });
+    await expect(from('run', until(60_000), forged)).rejects.toMatchObject({ name: 'SealRejected' });
   });
 
-  it('it vouches for: what an action has left behind, and where', () => {
+  it('seals the objects that an action created, and its target cluster', () => {
     const outcome = { phase: 'Succeeded', round: 0, retryCount: 0 } as const;
     expect(vouching.outcome(taskOf(), outcome)).toEqual(outcome);
     const created = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'c', uid: 'c' }];

@@ -17,7 +17,7 @@ describe('evaluateSelector', () => {
     ['NotIn, missing label', expression('zone', 'NotIn', ['a']), true],
     ['Exists', expression('site', 'Exists'), true],
     ['DoesNotExist', expression('site', 'DoesNotExist'), false],
-    ['a name of the prototype', expression('constructor', 'Exists'), false],
+    ['a key inherited from Object.prototype', expression('constructor', 'Exists'), false],
     [
       'labels and expressions together',
       { matchLabels: { site: 'a' }, ...expression('tier', 'In', ['db']) },
@@ -28,14 +28,14 @@ describe('evaluateSelector', () => {
   });
 
   it.each([
-    ['no map', 'site=a'],
+    ['a selector that is not a map', 'site=a'],
     ['an unknown field', { matchLabel: { site: 'a' } }],
     ['a number as a value', { matchLabels: { site: 1 } }],
     ['an unknown operator', expression('site', 'Gt', ['1'])],
     ['In without values', expression('site', 'In')],
     ['Exists with values', expression('site', 'Exists', ['a'])],
     ['an expression without a key', { matchExpressions: [{ operator: 'Exists' }] }],
-  ])('refuses %s, whatever the labels are', (_name, selector) => {
+  ])('rejects %s, regardless of the labels', (_name, selector) => {
     expect(evaluateSelector(selector, labels).ok).toBe(false);
     expect(evaluateSelector(selector, {}).ok).toBe(false);
   });

@@ -7,7 +7,7 @@ import { createWatchPool } from './watch-pool.js';
 
 type Event = { type: string; object: KubeObject };
 
-/** An API server with ConfigMaps, which counts its watches. */
+/** A mock API server that serves ConfigMaps and tracks its open watches. */
 function setup(options: { namedOnly?: boolean } = {}) {
   const objects = new Map<string, KubeObject>();
   const watches = new Set<{ name: string | undefined; push: (event: Event) => void }>();
@@ -61,16 +61,16 @@ function setup(options: { namedOnly?: boolean } = {}) {
 const exists = (object: KubeObject | undefined): string | undefined => object?.metadata.name;
 const settled = () => new Promise((resolve) => setTimeout(resolve, 20));
 
-describe('waits for objects of a kind in a namespace [F10]', () => {
+describe('waits for objects of one kind in one namespace', () => {
   it.each([
     ['share a watch', {}, 5],
-    ['keep one each where all of them may not be watched', { namedOnly: true }, 100],
-  ])('%s, and each hears of its own object', async (_, options, most) => {
+    ['use one watch each if watching the whole namespace is forbidden', { namedOnly: true }, 100],
+  ])('%s, and each is notified of its own object', async (_, options, most) => {
     const { kube, put, key, watches } = setup(options);
     const pool = createWatchPool();
     const names = Array.from({ length: 100 }, (__, index) => `c${index}`);
     const waits = names.map((name) =>
-      // Each wait is an attempt, and has a signal of its own.
+      // Each wait belongs to an attempt and has its own signal.
       pool.until({ kube, id: 'me' }, key(name), exists, {
         signal: new AbortController().signal,
         timeoutMs: 5_000,
@@ -84,7 +84,7 @@ describe('waits for objects of a kind in a namespace [F10]', () => {
     expect(watches.size).toBe(0);
   });
 
-  it('share a watch that is no part of what the first of them belongs to, such as its trace', async () => {
+  it('share a watch that does not inherit the async context of the first wait, such as its trace', async () => {
     const { kube, put, key } = setup();
     const storage = new AsyncLocalStorage<string>();
     const lists: (string | undefined)[] = [];
@@ -107,11 +107,11 @@ describe('waits for objects of a kind in a namespace [F10]', () => {
     await settled();
     names.forEach(put);
     await Promise.all(waits);
-    // Four of their own, and the shared one.
+    // Four individual watches, then the shared one.
     expect(lists).toEqual(['a run', 'a run', 'a run', 'a run', undefined]);
   });
 
-  it('of two owners never share one', async () => {
+  it('never share a watch between two identities', async () => {
     const { kube, key, watches } = setup();
     const pool = createWatchPool();
     const stops = Array.from({ length: 20 }, () => new AbortController());
@@ -129,7 +129,7 @@ describe('waits for objects of a kind in a namespace [F10]', () => {
     expect(await Promise.all(waits)).toEqual(Array.from({ length: 20 }, () => new Error('over')));
   });
 
-  it('end without an answer when their time is up', async () => {
+  it('return undefined on timeout', async () => {
     const { kube, key } = setup();
     const pool = createWatchPool();
     const waits = Array.from({ length: 8 }, (_, index) =>

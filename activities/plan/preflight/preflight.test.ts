@@ -14,7 +14,7 @@ import { preflight } from './preflight.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 
 const NAMESPACE = 'shop';
-/** Nothing here asks a cluster. */
+/** These tests make no Kubernetes API calls. */
 const kube = {} as KubeClient;
 const egress = createEgressPolicy({
   never: ownPlaces({ temporal: 'temporal.example:7233', workerPorts: [8081], never: [] }),
@@ -66,7 +66,7 @@ async function tried(
     .join('\n');
 }
 
-/** What the run would say. */
+/** Runs the action and returns the result that a real run would report. */
 async function run(action: Action, policies: DRPolicySpec[]): Promise<string> {
   const attempt = {
     action,
@@ -91,26 +91,26 @@ async function run(action: Action, policies: DRPolicySpec[]): Promise<string> {
 
 const HOSTS: DRPolicySpec[] = [{ hosts: ['gslb.example'] }];
 
-describe('an action that goes where the run would refuse it', () => {
+describe('an action whose destination the run would reject', () => {
   it.each<[string, Action, DRPolicySpec[]]>([
     ['loopback', http('http://127.0.0.1:9000/switch'), []],
-    ['loopback, otherwise written', http('http://0x7f.1/switch'), []],
-    ['the metadata of clouds', http('http://169.254.169.254/latest'), []],
+    ['loopback in another notation', http('http://0x7f.1/switch'), []],
+    ['the cloud metadata service', http('http://169.254.169.254/latest'), []],
     ["the cluster's own API", http('https://10.0.0.1:6443/api'), []],
     ["Drover's own endpoint", http('http://temporal.example:7233/'), []],
-    ['what is denied', http('https://denied.example/'), []],
-    ['what no policy allows', http('https://other.example/'), HOSTS],
-    ['loopback, by a message', notify({ url: 'http://[::1]:9000/hook' }), []],
-    ['what no policy allows, by a message', notify({ url: 'https://other.example/hook' }), HOSTS],
-    ['loopback, by mail', mail('127.0.0.1', 25), []],
-    ['what no policy allows, by mail', mail('mail.example'), HOSTS],
-  ])('is a problem, in the words of the run: %s [F18]', async (_, action, policies) => {
+    ['a host on the deny list', http('https://denied.example/'), []],
+    ['a host that no policy allows', http('https://other.example/'), HOSTS],
+    ['loopback, in a notification', notify({ url: 'http://[::1]:9000/hook' }), []],
+    ['a host that no policy allows, in a notification', notify({ url: 'https://other.example/hook' }), HOSTS],
+    ['loopback, in an email', mail('127.0.0.1', 25), []],
+    ['a host that no policy allows, in an email', mail('mail.example'), HOSTS],
+  ])('is reported as a problem, with the same message as in the run: %s', async (_, action, policies) => {
     const found = await tried(action, { policies });
     expect(found).toMatch(/^problem (Egress|Policy)Refused: .* is not allowed: /);
     expect(found).toBe(`problem ${await run(action, policies)}`);
   });
 
-  it('is a warning where the lists of the workers may allow it, which are not known [F18]', async () => {
+  it('is only a warning if the workers\' egress lists are unknown and might allow it', async () => {
     const of = async (action: Action, policies: DRPolicySpec[] = []): Promise<string | undefined> =>
       (await tried(action, { policies, listsUnknown: true })).split(':', 1)[0];
     expect(await of(http('http://127.0.0.1:9000/'))).toBe('warning EgressRefused');
@@ -119,7 +119,7 @@ describe('an action that goes where the run would refuse it', () => {
     expect(await of(http('https://other.example/'), HOSTS)).toBe('problem PolicyRefused');
   });
 
-  it('is none where it may go', async () => {
+  it('is not reported if the destination is allowed', async () => {
     for (const action of [
       http('https://gslb.example/switch'),
       notify({ url: 'https://gslb.example/hook' }),
