@@ -1,6 +1,6 @@
 /**
- * Jobs whose pods take long to go, never go, or never run: what counts as ended, what is waited for, and what is said.
- * The bridge waits here for 2 s past the end of the pods' grace.
+ * Jobs whose pods terminate slowly, never terminate or never run: when the action ends, what it waits for and what it
+ * reports. The bridge is configured to wait 2 s past the pods' grace period.
  */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../api/core/group.js';
@@ -88,7 +88,7 @@ const onlyPod = async (execution: DRPlanExecution): Promise<Pod> => {
 };
 const says = (text: RegExp) => (execution: DRPlanExecution) =>
   text.test(actionAt(execution, 0, 0, 0)?.message ?? '');
-/** A run that was cancelled when its pod ran. */
+/** Starts a run and cancels it once its pod is running. */
 async function cancelled(plan: string, action: Action, account?: string): Promise<DRPlanExecution> {
   await stack.simplePlan(plan, [action], {
     ...(account !== undefined && { plan: { serviceAccountName: account } }),
@@ -100,10 +100,10 @@ async function cancelled(plan: string, action: Action, account?: string): Promis
 }
 
 describe.concurrent('a Job that is stopped', () => {
-  it('keeps its run and the plan until its pods are gone [F9] [S3.26]', async ({ expect }) => {
+  it('keeps the run active and the plan locked until its pods are gone [S3.26]', async ({ expect }) => {
     const plan = unique('slow');
     const execution = await cancelled(plan, job({ ...HANG, [podAnnotations.stop]: '4s' }));
-    const waiting = await stack.until(execution, says(/waits until its pods are gone: pod \S+ on node \S+/));
+    const waiting = await stack.until(execution, says(/waiting for its pods to terminate: pod \S+ on node \S+/));
     expect(waiting.status).toMatchObject({ phase: 'Running', stageStatuses: [{ phase: 'Running' }] });
     await expect(stack.execute(plan)).rejects.toThrow(/is in use: execution .* is Running/);
     expect(await podsOf(execution)).toHaveLength(1);
@@ -120,7 +120,7 @@ describe.concurrent('a Job that is stopped', () => {
   });
 
   it(
-    'by its timeout too, before the next stage begins [F9] [S3.26]',
+    'by its timeout delays the next stage until its pods are gone [S3.26]',
     { tags: ['nightly'] },
     async ({ expect }) => {
       const plan = unique('late');
@@ -137,20 +137,20 @@ describe.concurrent('a Job that is stopped', () => {
         ],
       });
       const execution = await stack.execute(plan);
-      await stack.until(execution, says(/waits until its pods are gone/));
+      await stack.until(execution, says(/waiting for its pods to terminate/));
       const begun = await stack.until(execution, (now) => actionAt(now, 1, 0, 0)?.phase === 'Running');
       expect(await podsOf(execution)).toEqual([]);
       expect(actionAt(begun, 0, 0, 0)).toMatchObject({
         phase: 'Failed',
         reason: 'Timeout',
-        message: expect.stringMatching(/did not end within 1s.*; .*its pods are gone/),
+        message: expect.stringMatching(/did not finish within 1s.*; .*its pods are gone/),
       });
       await stack.ended(execution);
     },
   );
 
   it(
-    'and whose node is dead ends within its bound, names pod and node, and can be reverted [F9] [S3.27]',
+    'on a dead node ends within the time limit, reports the pod and node, and can be reverted [S3.27]',
     { tags: ['nightly'] },
     async ({ expect }) => {
       const plan = unique('dead');
@@ -176,13 +176,13 @@ describe.concurrent('a Job that is stopped', () => {
       for (const one of [reverted, await stack.get(execution)]) {
         expect(condition(one, 'FullyReverted')).toMatchObject({
           status: 'True',
-          message: expect.stringContaining(`may still run in "${place}"`),
+          message: expect.stringContaining(`may still be running in "${place}"`),
         });
       }
     },
   );
 
-  it('by an account that may not list pods, or not delete it, says that it may still run [F9] [S3.27]', async ({
+  it('by an account that cannot list pods or delete the Job is reported as possibly still running [S3.27]', async ({
     expect,
   }) => {
     const jobs = (...verbs: string[]) => ({ apiGroups: ['batch'], resources: ['jobs'], verbs });
@@ -209,15 +209,15 @@ describe.concurrent('a Job that is stopped', () => {
     }
     expect(actionAt(timid as DRPlanExecution, 0, 0, 0)).toMatchObject({
       effect: 'Unknown',
-      message: expect.stringMatching(/may still run, it could not be deleted.*cannot delete.*grant/),
+      message: expect.stringMatching(/could not be deleted and may still be running.*cannot delete.*grant/),
     });
-    expect(actionAt(blind as DRPlanExecution, 0, 0, 0)?.message).toMatch(/its pods may not be listed/);
+    expect(actionAt(blind as DRPlanExecution, 0, 0, 0)?.message).toMatch(/listing its pods is not permitted/);
   });
 });
 
-describe.concurrent('what has left a Job', () => {
+describe.concurrent('a leftover Job', () => {
   it(
-    'is waited for where a stage was ended from outside, and the run says so [F9] [S5.42]',
+    'is waited for if its stage was terminated externally, and the run reports the wait [S5.42]',
     { tags: ['nightly'] },
     async ({ expect }) => {
       const plan = unique('torn');
@@ -227,7 +227,7 @@ describe.concurrent('what has left a Job', () => {
       const { status } = await stack.get(execution);
       await stack.temporal.workflow.getHandle(`${status?.temporal?.workflowId}/s0`).terminate('test');
       const waiting = await stack.until(execution, ({ status: now }) =>
-        /waits until its pods are gone: pod/.test(now?.message ?? ''),
+        /waiting for its pods to terminate: pod/.test(now?.message ?? ''),
       );
       expect(waiting.status?.phase).toBe('Running');
       const ended = await stack.ended(execution);
@@ -238,7 +238,7 @@ describe.concurrent('what has left a Job', () => {
   );
 
   it(
-    'makes room for a hook only when its pods are gone, or are not waited for any longer [F9]',
+    'is replaced by a hook only after its pods are gone or the wait has expired',
     { tags: ['nightly'] },
     async ({ expect }) => {
       const plan = unique('room');
@@ -273,7 +273,7 @@ describe.concurrent('what has left a Job', () => {
       const began = Date.now();
       const ended = await stack.ended(await stack.execute(plan, { mode: 'Install' }));
       expect(ended.status?.phase).toBe('Succeeded');
-      // Its grace, and the bound past it.
+      // The grace period plus the additional wait.
       expect(Date.now() - began).toBeGreaterThan(3_000);
       expect(Date.now() - began).toBeLessThan(20_000);
       expect(condition(ended, 'StopUnconfirmed')?.message).toContain(
@@ -284,7 +284,7 @@ describe.concurrent('what has left a Job', () => {
 });
 
 describe.concurrent('a Job that does not run', () => {
-  it('says why while it waits and when it ends [F13] [S3.28]', async ({ expect }) => {
+  it('reports why, both while waiting and when it ends [S3.28]', async ({ expect }) => {
     const start = async (plan: string, action: Action): Promise<DRPlanExecution> => {
       await stack.simplePlan(plan, [action]);
       return stack.execute(plan);
@@ -332,8 +332,8 @@ describe.concurrent('a Job that does not run', () => {
     );
     const words = [
       [unschedulable, /pod \S+ is not scheduled \(Unschedulable: .*node/],
-      [suspended, /somebody has suspended it/],
-      [imageless, /container main waits: ImagePullBackOff: Back-off pulling image/],
+      [suspended, /it is suspended/],
+      [imageless, /container main is waiting: ImagePullBackOff: Back-off pulling image/],
     ] as const;
     await Promise.all(
       words.map(async ([execution, why]) => {

@@ -69,7 +69,7 @@ const pods = async (uid: string): Promise<unknown[]> =>
     )
   ).items;
 
-/** An attempt whose end the test decides, and what it remembered. */
+/** Creates an attempt that the test can abort, and exposes its memo. */
 function controlled(
   action: Life,
   changes: Partial<Attempt> = {},
@@ -108,12 +108,12 @@ describe('a Job', () => {
     expect(JSON.stringify(job)).toContain('"args":["3"]');
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await get(name)).toBeUndefined();
-    // Pods that have ended are no longer waited for; Kubernetes takes them away a moment later.
+    // Terminated pods are not waited for. Kubernetes deletes them shortly afterward.
     await pollFor('the Job', async () => ((await pods(uid)).length === 0 ? true : undefined));
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('that fails is final and says why [S3.5] [S3.28]', async () => {
+  it('that fails is not retried, and reports why [S3.5] [S3.28]', async () => {
     const result = await life({
       annotations: { [podAnnotations.exitCode]: '3', [podAnnotations.message]: 'no quorum' },
     }).run();
@@ -124,7 +124,7 @@ describe('a Job', () => {
     expect(message).toContain('container main exited 3 (Error: no quorum)');
   });
 
-  it('that fails runs again in a new round where the policy asks for it [S3.5]', async () => {
+  it('that fails is rerun in a new round if the retry policy requests it [S3.5]', async () => {
     const action = life({ annotations: { [podAnnotations.exitCode]: '1' } });
     const { attempt } = controlled(action);
     const task = { ...attempt.task, retry: { ...DEFAULT_RETRY, limit: 2, rerunJob: true } };
@@ -143,7 +143,7 @@ describe('a Job', () => {
     expect(await lost).toMatchObject({ kind: 'succeeded' });
   });
 
-  it("is never taken over when it is somebody else's [S3.9]", async () => {
+  it('is never adopted if it belongs to another action [S3.9]', async () => {
     const action = life();
     const { name } = jobOf(await action.run());
     await bench.kube.patch(
@@ -159,7 +159,7 @@ describe('a Job', () => {
     });
   });
 
-  it('that somebody deletes is reported, and not made again by a later attempt', async () => {
+  it('that is deleted externally is reported, and not recreated by a later attempt', async () => {
     const action = life({ annotations: HANG });
     const { attempt, memo } = controlled(action);
     const running = jobHandler.run(attempt);
@@ -202,8 +202,8 @@ describe('a Job', () => {
   });
 });
 
-describe('a Job that does not end', () => {
-  it('is deleted on timeout, for good, once its pods are gone [S3.26]', async () => {
+describe('a Job that does not finish', () => {
+  it('is deleted on timeout, and the action fails permanently once its pods are gone [S3.26]', async () => {
     const action = life({ annotations: HANG, timeoutMs: 60_000 });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
@@ -230,7 +230,7 @@ describe('a Job that does not end', () => {
     expect(await get(jobOf(result).name)).toBeUndefined();
   });
 
-  it('is left alone when only the worker goes', async () => {
+  it('is left running when the worker shuts down', async () => {
     const action = life({ annotations: HANG });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
@@ -240,7 +240,7 @@ describe('a Job that does not end', () => {
     expect(result).toMatchObject({ kind: 'interrupted' });
     expect(await get(jobOf(result).name)).toBeDefined();
 
-    // What settle finds by its key alone, it stops.
+    // Settle finds the Job by its key alone and stops it.
     const settled = await action.settle();
     expect(settled).toMatchObject({ kind: 'failed', reason: 'Interrupted', effect: 'Unknown' });
     expect(jobOf(settled)).toEqual(jobOf(result));
@@ -260,7 +260,7 @@ describe('a Job that does not end', () => {
     expect(await action.undo()).toMatchObject({ kind: 'skipped', reason: 'NothingToUndo' });
   });
 
-  it('whose Job somebody has deleted is undone when the pods that are left have gone [F9]', async () => {
+  it('is undone after an external deletion once its remaining pods are gone', async () => {
     const action = life({ annotations: { ...HANG, [podAnnotations.stop]: '2s' } });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
@@ -275,7 +275,7 @@ describe('a Job that does not end', () => {
     expect(await pods(uid)).toHaveLength(1);
     const forward = { name: attempt.task.name, phase: 'Failed' };
     const task = { ...attempt.task, direction: 'undo' as const, forward };
-    // A timeout ends neither the undo nor what goes on with it.
+    // A timeout ends neither the undo nor the settle that continues it.
     const late = (): Partial<Attempt> => {
       const controller = new AbortController();
       setTimeout(() => controller.abort('timeout'), 400);
@@ -285,7 +285,7 @@ describe('a Job that does not end', () => {
       kind: 'interrupted',
       unsettled: true,
       isFinal: true,
-      message: expect.stringContaining('waits until its pods are gone') as string,
+      message: expect.stringContaining('waiting for its pods to terminate') as string,
     });
     expect(await jobHandler.settle(action.attempt(late()))).toMatchObject({
       kind: 'retry',
@@ -295,7 +295,7 @@ describe('a Job that does not end', () => {
     expect(await pods(uid)).toEqual([]);
   });
 
-  it('is deleted by the settle of an undo that was lost', async () => {
+  it('is deleted when a lost undo is settled', async () => {
     const action = life();
     const result = await action.run();
     const { attempt } = controlled(action);
@@ -305,7 +305,7 @@ describe('a Job that does not end', () => {
     expect(await get(jobOf(result).name)).toBeUndefined();
   });
 
-  it('counts as completed for settle when it has completed', async () => {
+  it('is settled as succeeded if it has completed', async () => {
     const action = life();
     const { name } = jobOf(await action.run());
     expect(await action.settle()).toMatchObject({ kind: 'succeeded', outputs: { jobRef: { name } } });
@@ -326,13 +326,13 @@ describe('a template', () => {
     [{ kind: 'Pod', spec: {} }, 'InvalidJob', 'Pod'],
     [{ metadata: { namespace: 'elsewhere' }, spec: { template: podTemplate() } }, 'InvalidJob', 'elsewhere'],
     [{ spec: { template: { spec: { restartPolicy: 'Never', containers: [] } } } }, 'Invalid', 'containers'],
-  ])('%j is refused [S3.29]', async (template, reason, word) => {
+  ])('%j is rejected [S3.29]', async (template, reason, word) => {
     const result = await life({ template }).run();
     expect(result).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect((result as { message: string }).message).toContain(word);
   });
 
-  it('is refused with what to grant when the identity lacks the right', async () => {
+  it('is rejected with an RBAC hint when the identity lacks permission', async () => {
     const user = `system:serviceaccount:${bench.namespace}:nobody`;
     const action = life();
     const attempt = action.attempt({ kube: bench.kube.as({ user }) });

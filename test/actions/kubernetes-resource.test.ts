@@ -55,7 +55,7 @@ const erase = (name: string): Promise<boolean> =>
   bench.kube.delete({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name });
 
 describe('Create', () => {
-  it("makes an object in the execution's namespace, marked, and deletes it on undo [S3.7]", async () => {
+  it('creates a marked object in the execution\'s namespace, and deletes it on undo [S3.7]', async () => {
     const action = life('Create', configMap('made', { a: '{{ .params.x }}' }), {}, { params: { x: 'one' } });
     const result = await action.run();
     const made = await get('made');
@@ -85,7 +85,7 @@ describe('Create', () => {
     });
   });
 
-  it('adopts what a lost attempt made, also in a later round [S3.9]', async () => {
+  it('adopts an object created by a lost attempt, even in a later round [S3.9]', async () => {
     const action = life('Create', configMap('adopted', { a: '1' }));
     await action.run();
     const { uid } = (await get('adopted'))?.metadata ?? {};
@@ -94,7 +94,7 @@ describe('Create', () => {
     expect(await action.run(1)).toMatchObject({ kind: 'succeeded', outputs: { created: [{ uid }] } });
   });
 
-  it('fails on what is not ours, and touches nothing [S3.9]', async () => {
+  it('fails without changing anything if an object exists and is not its own [S3.9]', async () => {
     await put('foreign', { a: 'theirs' });
     const before = await get('foreign');
     const action = life(
@@ -105,26 +105,26 @@ describe('Create', () => {
       kind: 'failed',
       reason: 'AlreadyExists',
       effect: 'None',
-      message: containing(`ConfigMap ${bench.namespace}/foreign exists already and is not this action's`),
+      message: containing(`ConfigMap ${bench.namespace}/foreign already exists and does not belong to this action`),
     });
     expect(await get('foreign')).toEqual(before);
     expect(await get('first')).toBeUndefined();
     expect(await action.settle()).toMatchObject({ kind: 'failed', effect: 'None' });
   });
 
-  it('leaves an object alone that took the name of the created one [S3.52] [S5.47]', async () => {
+  it('does not delete another object that has taken the name of the created one [S3.52] [S5.47]', async () => {
     const action = life('Create', configMap('retaken', { a: '1' }));
     await action.run();
     await erase('retaken');
     await put('retaken', { a: 'theirs' });
     expect(await action.undo()).toMatchObject({
       kind: 'succeeded',
-      message: containing('created anew by someone else'),
+      message: containing('recreated by another client'),
     });
     expect((await get('retaken'))?.data).toEqual({ a: 'theirs' });
   });
 
-  it('says what is done when a later object fails, and undoes that [S3.45]', async () => {
+  it('reports partial progress when a later object fails, and undoes it [S3.45]', async () => {
     const bad = JSON.stringify({
       apiVersion: 'v1',
       kind: 'Service',
@@ -138,7 +138,7 @@ describe('Create', () => {
       reason: 'Invalid',
       effect: 'Done',
       outputs: { created: [{ name: 'partial' }], resourceRefs: [{ name: 'partial' }] },
-      message: containing('done before it: 1 of 2'),
+      message: containing('already done: 1 of 2'),
     });
     expect(result).not.toHaveProperty('outputs.resourceRef');
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
@@ -153,14 +153,14 @@ describe('Create', () => {
     expect(await get('lost')).toBeUndefined();
   });
 
-  it('[F8] takes a definition and its objects in any order, and gives no namespace to cluster-wide kinds [S3.45]', async () => {
+  it('accepts a CRD and its objects in any order, and sets no namespace on cluster-scoped kinds [S3.45]', async () => {
     const { definition, thing } = aKind('early');
     const action = life('Create', `${JSON.stringify(thing)}\n---\n${JSON.stringify(definition)}`);
     const result = await action.run();
     expect(result).toMatchObject({
       kind: 'succeeded',
       outputs: {
-        // As they are written, whatever was made first.
+        // In manifest order, regardless of creation order.
         resourceRefs: [{ kind: 'Thing', namespace: bench.namespace }, { kind: 'CustomResourceDefinition' }],
         created: [{ kind: 'CustomResourceDefinition' }, { kind: 'Thing' }],
       },
@@ -169,9 +169,9 @@ describe('Create', () => {
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('[F8] ends a definition only when its kind is served, so that the next action finds it', async () => {
+  it('waits until a CRD is served, so that the next action can use it', async () => {
     const { definition, thing } = aKind('next');
-    // What was not there a moment ago is not taken for missing now.
+    // An earlier failed lookup must not make the kind appear missing later.
     expect(await life('Create', JSON.stringify(thing)).run()).toMatchObject({ reason: 'KindNotFound' });
     const first = life('Apply', JSON.stringify(definition));
     await first.capture();
@@ -183,7 +183,7 @@ describe('Create', () => {
     expect(await first.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('[F8] says why a definition is never served', async () => {
+  it('reports why a CRD is never served', async () => {
     const { definition } = aKind('taken');
     const other = structuredClone(definition);
     other.metadata.name = `others.${other.spec.group}`;
@@ -197,7 +197,7 @@ describe('Create', () => {
     await action.undo();
   });
 
-  it('[F8] takes a namespace and what is in it in any order, and a List for its items [S3.45]', async () => {
+  it('accepts a namespace and its contents in any order, and expands a List [S3.45]', async () => {
     const namespace = `${bench.namespace}-inner`;
     const list = {
       apiVersion: 'v1',
@@ -213,7 +213,7 @@ describe('Create', () => {
   });
 });
 
-/** A kind of this test's own, and an object of it. */
+/** Builds a CRD that is unique to this test, and an object of that kind. */
 function aKind(prefix: string) {
   const group = `${prefix}-${bench.namespace.slice(-8)}.example.org`;
   const definition = {
@@ -232,7 +232,7 @@ function aKind(prefix: string) {
   return { definition, thing: { apiVersion: `${group}/v1`, kind: 'Thing', metadata: { name: 'one' } } };
 }
 
-describe('what does not fit its kind', () => {
+describe('schema validation', () => {
   const deployment = (name: string, spec: object, metadata = {}): string =>
     JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, ...metadata }, spec });
   const secret = (more: object): string =>
@@ -256,13 +256,13 @@ describe('what does not fit its kind', () => {
     ['Apply', 'a wrong type', deployment('bad', { replicas: 'three' }), /\.spec\.replicas/],
     [
       'Apply',
-      'a label that is no text',
+      'a non-string label',
       deployment('bad', {}, { labels: { v: 1.1 } }),
       /metadata\.labels\.v.*in quotes/,
     ],
     [
       'Create',
-      'an annotation that is no text',
+      'a non-string annotation',
       deployment('bad', {}, { annotations: { on: true } }),
       /metadata\.annotations\.on.*in quotes/,
     ],
@@ -270,7 +270,7 @@ describe('what does not fit its kind', () => {
       'Patch',
       'a wrong type',
       JSON.stringify({ ...JSON.parse(configMap('typed', {})), data: { a: 1 } }),
-      /no text: data\.a/,
+      /not a string: data\.a/,
     ],
     [
       'Patch',
@@ -283,13 +283,13 @@ describe('what does not fit its kind', () => {
       'Patch',
       'a wrong type',
       JSON.stringify({ ...JSON.parse(configMap('typed', {})), data: { a: 1 } }),
-      /no text: data\.a/,
+      /not a string: data\.a/,
       { patchType: 'strategic' },
     ],
-    ['Create', 'a secret that is no text', secret({ stringData: { pin: 918273 } }), /stringData\.pin/],
-    ['Apply', 'a secret that is no text', secret({ stringData: { pin: 918273 } }), /stringData\.pin/],
+    ['Create', 'a non-string Secret value', secret({ stringData: { pin: 918273 } }), /stringData\.pin/],
+    ['Apply', 'a non-string Secret value', secret({ stringData: { pin: 918273 } }), /stringData\.pin/],
   ])(
-    '[F7] %s with %s is Invalid at once, with the path and without the content [S3.50]',
+    '%s with %s fails immediately as Invalid, reporting the path but not the value [S3.50]',
     async (operation, _, manifest, message, more = {}) => {
       if (operation === 'Patch' || operation === 'Replace') {
         await put('typed', { password: 'hunter2-canary' }).catch(() => undefined);
@@ -307,7 +307,7 @@ describe('what does not fit its kind', () => {
     },
   );
 
-  it('[F7] is dropped where the action says so, and never refused to an undo [S3.50]', async () => {
+  it('drops unknown fields with fieldValidation: Warn, and never blocks an undo [S3.50]', async () => {
     const lenient = { fieldValidation: 'Warn' as const };
     const manifest = JSON.stringify({ ...JSON.parse(configMap('lenient', { a: '1' })), dta: {} });
     const action = life('Create', manifest, lenient);
@@ -316,13 +316,13 @@ describe('what does not fit its kind', () => {
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('is told of a manifest that holds for one state of its object only', async () => {
+  it('explains a conflict caused by a uid or resourceVersion in the manifest', async () => {
     const action = life('Apply', deployment('pinned', {}, { uid: 'aaaa-bbb', resourceVersion: '1' }));
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
       reason: 'Conflict',
-      message: containing('remove them, unless that is what is meant'),
+      message: containing('remove them unless that is intended'),
     });
   });
 });
@@ -341,20 +341,20 @@ describe('bad input', () => {
     ],
     ['an empty manifest', '# nothing', 'InvalidManifest'],
     [
-      'an object that stands twice',
+      'a duplicate object',
       `${configMap('twice', {})}\n---\n${configMap('twice', {})}`,
       'InvalidManifest',
     ],
-  ])('refuses %s', async (_name, manifest, reason) => {
+  ])('rejects %s', async (_name, manifest, reason) => {
     expect(await life('Create', manifest).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
   });
 
-  it('refuses YAML that cannot be read, and unknown operations', async () => {
+  it('rejects invalid YAML and unknown operations', async () => {
     await expect(life('Create', 'a: [').run()).rejects.toThrow(/line 1/);
     expect(await life('Upsert', configMap('x', {})).run()).toMatchObject({ reason: 'InvalidOperation' });
   });
 
-  it('names the missing right on 403 [S3.6]', async () => {
+  it('fails as Forbidden on a 403 [S3.6]', async () => {
     const nobody = bench.kube.as({ user: `system:serviceaccount:${bench.namespace}:nobody` });
     const action = life('Create', configMap('forbidden', {}), {}, { kube: nobody });
     expect(await action.run()).toMatchObject({ kind: 'failed', reason: 'Forbidden', effect: 'None' });
@@ -363,7 +363,7 @@ describe('bad input', () => {
 });
 
 describe('Apply', () => {
-  it('creates what is absent and removes it on undo', async () => {
+  it('creates a missing object and deletes it on undo', async () => {
     const action = life('Apply', configMap('applied', { a: '1' }));
     await action.capture();
     const result = await action.run();
@@ -376,7 +376,7 @@ describe('Apply', () => {
     expect(await get('applied')).toBeUndefined();
   });
 
-  it('takes over fields, names whose they were, and restores them [S3.15] [S3.45] [S3.48]', async () => {
+  it('takes ownership of fields, reports their previous manager, and restores them [S3.15] [S3.45] [S3.48]', async () => {
     await put('shared', { a: 'theirs', b: 'kept' });
     const action = life('Apply', configMap('shared', { a: 'ours', c: 'new' }));
     await action.capture();
@@ -388,7 +388,7 @@ describe('Apply', () => {
     expect(result).not.toHaveProperty('outputs.created');
     expect((await get('shared'))?.data).toEqual({ a: 'ours', b: 'kept', c: 'new' });
     await edit('shared', { data: { d: 'later' }, metadata: { labels: { later: 'yes' } } });
-    // A capture that is repeated after the effect must not become the truth.
+    // A capture that is repeated after the effect must not replace the stored prior state.
     await action.capture();
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     const restored = await get('shared');
@@ -414,7 +414,7 @@ describe('Apply', () => {
     expect((await get('owned'))?.data).toEqual({ a: 'theirs' });
   });
 
-  it('[F5] leaves alone what another action has applied [S3.46]', async () => {
+  it('keeps the fields that another action has applied [S3.46]', async () => {
     const first = life('Apply', configMap('shared-out', { a: '1' }));
     await first.capture();
     await first.run();
@@ -427,7 +427,7 @@ describe('Apply', () => {
     expect(await first.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('[F5] takes what earlier releases had applied, and removes nothing of it [S3.47]', async () => {
+  it('takes over fields applied by earlier releases without removing any [S3.47]', async () => {
     const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name: 'inherited' };
     const { apiVersion, kind, ...metadata } = key;
     const before = { apiVersion, kind, metadata, data: { a: '1', b: '1' } };
@@ -442,7 +442,7 @@ describe('Apply', () => {
     expect((await get('inherited'))?.data).toEqual({ a: '1', b: '1' });
   });
 
-  it('[F5] is in conflict with another action of ours, and names it when it takes over [S3.48]', async () => {
+  it('conflicts with another Drover action, and names that action when forced [S3.48]', async () => {
     const first = life('Apply', configMap('rivals', { a: '1' }), {}, { name: 'first' });
     await first.capture();
     await first.run();
@@ -457,11 +457,11 @@ describe('Apply', () => {
     await forced.capture();
     expect(await forced.run()).toMatchObject({
       kind: 'succeeded',
-      message: matching(/took over from others: "drover\/plan\/first\/[0-9a-f]{12}" owns data\.a$/),
+      message: matching(/took ownership from other managers: "drover\/plan\/first\/[0-9a-f]{12}" owns data\.a$/),
     });
   });
 
-  it('[F5] leaves one entry an action, however often they run and are undone [S3.46]', async () => {
+  it('keeps one managedFields entry per action across repeated runs and undos [S3.46]', async () => {
     await put('often', { a: 'theirs', kept: '1' });
     const one = (name: string, data: Record<string, string>): Life =>
       life('Apply', configMap('often', data), {}, { name });
@@ -480,11 +480,11 @@ describe('Apply', () => {
     const last = seen.at(-1) ?? [];
     expect(last.filter((entry) => entry.endsWith('Apply'))).toHaveLength(2);
     expect(new Set(last).size).toBe(last.length);
-    // From the second run on nothing comes to it.
+    // No entries are added after the second run.
     expect(seen.slice(1).every((entries) => entries.join() === last.join())).toBe(true);
   });
 
-  it('[F5] names what it takes away of what it had applied before, and restores it [S3.47]', async () => {
+  it('reports previously applied fields that it removes, and restores them [S3.47]', async () => {
     const name = 'narrows';
     const first = life('Apply', configMap('narrowed', { a: '1', b: '1' }), {}, { name });
     await first.capture();
@@ -493,7 +493,7 @@ describe('Apply', () => {
     await second.capture();
     expect(await second.run()).toMatchObject({
       kind: 'succeeded',
-      message: containing("took away fields that this action set earlier and no longer specifies: data.b"),
+      message: containing("removed fields that this action set earlier and no longer specifies: data.b"),
     });
     expect((await get('narrowed'))?.data).toEqual({ a: '2' });
     expect(await second.undo()).toMatchObject({ kind: 'succeeded' });
@@ -502,7 +502,7 @@ describe('Apply', () => {
     expect(await get('narrowed')).toBeUndefined();
   });
 
-  it('does not undo over a later change of the same field [S3.16]', async () => {
+  it('does not overwrite a later change to the same field on undo [S3.16]', async () => {
     await put('contested', { a: 'before' });
     const action = life('Apply', configMap('contested', { a: 'ours' }));
     await action.capture();
@@ -516,13 +516,13 @@ describe('Apply', () => {
     expect((await get('contested'))?.data).toEqual({ a: 'later' });
   });
 
-  it('restores after an attempt that ended without a word [S3.13]', async () => {
+  it('restores after an attempt that recorded no result [S3.13]', async () => {
     await put('silent', { a: 'before', b: 'b' });
     const action = life('Apply', configMap('silent', { a: 'ours' }));
     await action.capture();
     await action.run();
     expect(await action.settle()).toMatchObject({ kind: 'succeeded' });
-    // As if neither run nor settle had told what was left behind.
+    // Simulate that neither run nor settle recorded the resulting state.
     const secret = {
       apiVersion: 'v1',
       kind: 'Secret',
@@ -536,7 +536,7 @@ describe('Apply', () => {
 });
 
 describe('Patch', () => {
-  it('sends only what is written, and puts it back [S3.49]', async () => {
+  it('sends only the given fields, and restores them on undo [S3.49]', async () => {
     await put('patched', { a: '1', b: '2' });
     const action = life(
       'Patch',
@@ -554,7 +554,7 @@ describe('Patch', () => {
     expect((await get('patched'))?.data).toEqual({ a: '1', b: '2' });
   });
 
-  it('[F8] says what is lost of lists that it replaces, and keeps the rest as a strategic patch [S3.51]', async () => {
+  it('reports the list items that a merge patch drops, and keeps them with a strategic patch [S3.51]', async () => {
     const name = 'listed';
     const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: bench.namespace, name };
     const web = {
@@ -597,14 +597,14 @@ describe('Patch', () => {
     await merge.capture();
     expect(await merge.run()).toMatchObject({
       kind: 'succeeded',
-      message: containing('spec.template.spec.containers: item "sidecar"; of "web": env, ports'),
+      message: containing('spec.template.spec.containers: item "sidecar"; fields of "web": env, ports'),
     });
     expect(await containers()).toHaveLength(1);
     expect(await merge.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await containers()).toMatchObject([web, { name: 'sidecar' }]);
   });
 
-  it('[F6] gives back what the server has taken away with what was patched [S3.17]', async () => {
+  it('restores fields that the API server removed as a side effect of the patch [S3.17]', async () => {
     const key = { apiVersion: 'v1', kind: 'Service', namespace: bench.namespace, name: 'moved' };
     const before = await bench.kube.create<KubeObject>({
       apiVersion: 'v1',
@@ -622,7 +622,7 @@ describe('Patch', () => {
     expect((await bench.kube.get(key))?.spec).toEqual(before.spec);
   });
 
-  it('says that kinds of others know no strategic patch', async () => {
+  it('reports that custom resources do not support strategic merge patch', async () => {
     const { definition, thing } = aKind('plain');
     const made = life('Create', `${JSON.stringify(definition)}\n---\n${JSON.stringify(thing)}`);
     await made.run();
@@ -644,7 +644,7 @@ describe('Patch', () => {
 });
 
 describe('Replace', () => {
-  it('replaces the whole, keeps finalizers, and restores the whole', async () => {
+  it('replaces the whole object, keeps its finalizers, and restores it on undo', async () => {
     await put('replaced', { a: '1', b: '2' }, { labels: { l: '1' }, finalizers: ['example.org/keep'] });
     const action = life('Replace', configMap('replaced', { c: '3' }));
     await action.capture();
@@ -679,14 +679,14 @@ describe('Replace', () => {
 });
 
 describe('Delete', () => {
-  it('succeeds when there is nothing, and has nothing to undo [S3.52]', async () => {
+  it('succeeds if the object does not exist, and has nothing to undo [S3.52]', async () => {
     const action = life('Delete', configMap('never', {}));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     expect(await action.undo()).toMatchObject({ kind: 'skipped' });
   });
 
-  it('deletes, and creates again on undo', async () => {
+  it('deletes the object, and recreates it on undo', async () => {
     await put('doomed', { a: '1' }, { labels: { l: '1' } });
     const action = life('Delete', configMap('doomed', {}));
     await action.capture();
@@ -700,11 +700,11 @@ describe('Delete', () => {
     expect(await get('doomed')).toMatchObject({ data: { a: '1' }, metadata: { labels: { l: '1' } } });
     expect(await action.undo()).toMatchObject({
       kind: 'succeeded',
-      message: containing('there again'),
+      message: containing('already been recreated'),
     });
   });
 
-  it('leaves alone what was created after it, forward and back [S3.52]', async () => {
+  it('does not touch an object that was recreated later, on retry or on undo [S3.52]', async () => {
     await put('reborn', { a: '1' });
     const action = life('Delete', configMap('reborn', {}));
     await action.capture();
@@ -718,7 +718,7 @@ describe('Delete', () => {
     expect((await get('reborn'))?.data).toEqual({ a: 'theirs' });
   });
 
-  it('waits for finalizers within bounds and names them [S3.52]', async () => {
+  it('waits a bounded time for finalizers and lists them [S3.52]', async () => {
     await put('stuck', {}, { finalizers: ['example.org/hold'] });
     const action = life('Delete', configMap('stuck', {}));
     await action.capture();
@@ -736,7 +736,7 @@ describe('Delete', () => {
   });
 });
 
-describe('an account with few rights', () => {
+describe('an account with minimal permissions', () => {
   it('may delete and wait without list and watch', async () => {
     const rbac = 'rbac.authorization.k8s.io';
     await bench.kube.create({
@@ -768,7 +768,7 @@ describe('an account with few rights', () => {
 });
 
 describe('interruption', () => {
-  it('keeps the outputs of what is done [S3.13]', async () => {
+  it('keeps the outputs of the completed part [S3.13]', async () => {
     const action = life('Create', `${configMap('cut-1', {})}\n---\n${configMap('cut-2', {})}`);
     const controller = new AbortController();
     let effects = 0;
@@ -795,7 +795,7 @@ describe('interruption', () => {
     expect(await get('cut-1')).toBeUndefined();
   });
 
-  it('keeps large prior state compressed, and refuses what no Secret can hold [S5.18]', async () => {
+  it('compresses a large prior state, and rejects one that does not fit in a Secret [S5.18]', async () => {
     const noise = Array.from({ length: 500_000 }, () => Math.random().toString(36)[2] ?? '').join('');
     await put('large-1', { a: noise });
     await put('large-2', { a: noise.split('').reverse().join('') });

@@ -1,4 +1,4 @@
-/** Subscriptions per cluster, through bridge, Temporal and worker, against the simulator of Clusternet. */
+/** Per-cluster Subscriptions, tested through the bridge, Temporal and the worker against the Clusternet simulator. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { pollUntilEqual } from '../support/poll-expect.js';
 import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
@@ -68,7 +68,7 @@ const shown = (execution: DRPlanExecution, expected: string[], action = 0) =>
   stack.until(execution, (now) => phases(now, action).join() === expected.join());
 
 describe('a Subscription per cluster', () => {
-  it('is written for each cluster, tells the state of each, and is taken back everywhere by a revert [S3.42]', async () => {
+  it('is created for each cluster, reports the state of each, and is removed everywhere by a revert [S3.42]', async () => {
     await stack.simplePlan('each', [roll('each')]);
     const execution = await stack.ended(await stack.execute('each'));
     expect(execution.status?.phase).toBe('Succeeded');
@@ -104,7 +104,7 @@ describe('a Subscription per cluster', () => {
   });
 
   it(
-    'goes on where it was when the worker is killed in the middle, and repeats nothing that was done [S3.42]',
+    'resumes after the worker is killed, without repeating completed clusters [S3.42]',
     { tags: ['nightly'] },
     async () => {
       await sites.fail('b', 'image cannot be pulled');
@@ -129,7 +129,7 @@ describe('a Subscription per cluster', () => {
     },
   );
 
-  it('stops rolling when it is cancelled, and a revert takes back what was begun [S3.43]', async () => {
+  it('stops the rollout when canceled, and a revert undoes the clusters that had started [S3.43]', async () => {
     await sites.fail('b', 'image cannot be pulled');
     await stack.simplePlan('stopped', [roll('stopped', { maxConcurrentClusters: 1 })]);
     const execution = await stack.execute('stopped');
@@ -156,7 +156,7 @@ describe('a Subscription per cluster', () => {
     for (const site of ['a', 'b']) expect(await child('stopped', site)).toBeUndefined();
   });
 
-  it('keeps to the clusters of its beginning: one that goes is passed over, one that comes has to wait [S3.43]', async () => {
+  it('keeps its initial set of clusters: it skips a removed cluster and ignores a new one [S3.43]', async () => {
     await sites.add('d');
     await sites.fail('a', 'image cannot be pulled');
     await stack.simplePlan('changed', [
@@ -176,7 +176,7 @@ describe('a Subscription per cluster', () => {
     await stack.ended(await stack.revert(ended));
   });
 
-  it('is deleted wherever it was written, and brought back by a revert [S3.42]', async () => {
+  it('is deleted for every cluster, and recreated by a revert [S3.42]', async () => {
     await stack.simplePlan('kept', [roll('kept', {}, {}, ['a', 'b'])]);
     await stack.ended(await stack.execute('kept'));
     const old = await uidOf('kept', 'a');
@@ -207,7 +207,7 @@ describe('a Subscription per cluster', () => {
 describe('one cluster of several', () => {
   const handler = perCluster(createSubscriptionHandler({ finalizerWaitMs: 10_000 }));
 
-  it('does not take over a Subscription of its name that is not its own [S3.42]', async () => {
+  it('does not adopt a Subscription with the same name that is not its own [S3.42]', async () => {
     const { name: _, ...action } = roll('taken');
     const life = startLife(bench, handler, action);
     const attempt = life.attempt();
@@ -240,7 +240,7 @@ describe('one cluster of several', () => {
     });
   });
 
-  it('ends the wait when its cluster is taken out', async () => {
+  it('stops waiting when its cluster is removed', async () => {
     await sites.add('f');
     await sites.fail('f', 'image cannot be pulled');
     const { name: _, ...action } = roll('lost');
