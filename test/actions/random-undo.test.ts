@@ -1,6 +1,6 @@
 /**
- * Random sequences of actions on one object of the real API server, undone to the last byte. More cases of each kind with
- * DROVER_FUZZ_CASES (and --testTimeout), another beginning with DROVER_FUZZ_SEED.
+ * Runs random sequences of actions on one object in a real API server, and checks that undo restores it exactly. Set
+ * DROVER_FUZZ_CASES (and --testTimeout) for more cases per kind, and DROVER_FUZZ_SEED for a different seed.
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -76,7 +76,7 @@ const configMaps: Kind = {
   fields: dataOf,
   isBuiltIn: true,
 };
-/** Addresses and ports are handed out by the server, and taken back with the type. */
+/** The API server allocates addresses and ports, and releases them when the type changes. */
 const services: Kind = {
   identity: { apiVersion: 'v1', kind: 'Service' },
   isBuiltIn: true,
@@ -99,8 +99,8 @@ const services: Kind = {
 it.each<[string, () => Kind, number]>([
   ['ConfigMap', () => configMaps, 8],
   ['Service', () => services, 8],
-  ['kind of its own', () => things, 8],
-])('[F6] sequences of actions on a %s are undone to the last byte [S3.17]', async (what, kindOf, cases) => {
+  ['custom resource', () => things, 8],
+])('sequences of actions on a %s are undone exactly [S3.17]', async (what, kindOf, cases) => {
   const kind = kindOf();
   let number = 0;
   let steps = 0;
@@ -112,7 +112,7 @@ it.each<[string, () => Kind, number]>([
       steps += told.results.filter((result) => result.kind === 'succeeded').length;
       const fault = faultOf(told);
       if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(story)}`);
-      // Services take addresses, and there are only some hundred of them.
+      // Each Service uses a cluster IP, and only a few hundred are available.
       await bench.kube.delete({ ...kind.identity, namespace: bench.namespace, name });
     }),
     { numRuns: Number(asked ?? cases), seed: Number(seed) },

@@ -1,4 +1,4 @@
-/** Actions on a second, real control plane, which dies and comes back while they run. */
+/** Actions on a second, real control plane that is killed and restarted while they run. */
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -33,7 +33,7 @@ const SECRET = 'site-b';
 let bench: Bench;
 let options: UpOptions;
 let second: UpResult;
-/** The second cluster as its administrator. */
+/** An admin client for the second cluster. */
 let there: KubeClient;
 let native: NativeConnection;
 let client: Client;
@@ -44,7 +44,7 @@ beforeAll(async () => {
   options = {
     dataDir: await mkdtemp(join(tmpdir(), 'drover-second-')),
     ephemeral: true,
-    // Temporal, bridge and worker are those of the first cluster.
+    // Temporal, the bridge and the worker are shared with the first cluster.
     temporal: servers.temporal,
     temporalNamespace: servers.temporalNamespace,
     crdDir: 'deploy/crds',
@@ -99,7 +99,7 @@ const secret = (name: string, kubeconfig: string): Promise<KubeObject> =>
 
 let position = 0;
 
-/** Runs an action as a run would; with `undo`, undoes what an earlier outcome says. */
+/** Starts an action as a run would. With `undo`, it undoes an earlier outcome instead. */
 async function start(
   action: Partial<Action> & { type: 'Job' | 'KubernetesResource' },
   undo?: { at: ActionTask['at']; forward: ActionStatus },
@@ -159,7 +159,7 @@ function statusOf(outcome: ActionOutcome): ActionStatus {
   return { name: 'act', phase, round, ...(outputs !== undefined && { outputs }) };
 }
 
-/** Kills the second API server, and gives how to bring it back. */
+/** Kills the second API server and returns a function that restarts it. */
 function killServer(): () => Promise<void> {
   const { apiserver } = second.endpoints.pids;
   if (apiserver === null) throw new Error('the second control plane has no API server');
@@ -186,7 +186,7 @@ describe('actions with a target', () => {
     expect(await find(there, 'ConfigMap', 'one')).toBeUndefined();
   });
 
-  it('are retried while the cluster is dead, saying which one it is, and succeed when it is back [S3.54]', async () => {
+  it('are retried while the cluster is down, name the cluster, and succeed once it is back [S3.54]', async () => {
     const heal = killServer();
     const action = await start({ type: 'KubernetesResource', resource: { manifest: configMap('two') } });
     let message = '';
@@ -205,7 +205,7 @@ describe('actions with a target', () => {
     expect(await find(there, 'ConfigMap', 'two')).toBeDefined();
   });
 
-  it('find their Job again when the cluster died while it ran', { tags: ['nightly'] }, async () => {
+  it('find their Job again after the cluster restarts', { tags: ['nightly'] }, async () => {
     const pod = {
       metadata: { annotations: { 'sim.drover.dev/duration': '4s' } },
       spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'example/none' }] },
@@ -226,7 +226,7 @@ describe('actions with a target', () => {
     expect(here.items).toEqual([]);
   });
 
-  it('fail for good on a kubeconfig that may not be used, before anything is sent', async () => {
+  it('fail permanently on a disallowed kubeconfig, before anything is sent', async () => {
     const kubeconfig = parse(await readFile(second.kubeconfig, 'utf8')) as {
       users: { user: Record<string, unknown> }[];
     };

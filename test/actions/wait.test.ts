@@ -39,7 +39,7 @@ const wait = (name: string, rest: Partial<WaitAction>, timeoutMs = 20_000) =>
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 describe('a wait for an object', () => {
-  it('goes on when the condition holds: the object comes, changes, and goes [S3.55]', async () => {
+  it('succeeds when the condition holds, as the object is created, changed and deleted [S3.55]', async () => {
     const appears = wait('one', { condition: 'object.data.state == "ready"' }).run();
     await pause(200);
     await write('one', { state: 'starting' });
@@ -55,7 +55,7 @@ describe('a wait for an object', () => {
     expect(await goes).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('compares what a path finds', async () => {
+  it('compares the value at a JSONPath', async () => {
     await write('two', { state: 'no' });
     const waiting = wait('two', { jsonPath: '{.data.state}', value: '{{ .params.ready }}' }).run();
     await pause(200);
@@ -63,7 +63,7 @@ describe('a wait for an object', () => {
     expect(await waiting).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('fails when the time is up, without another attempt, and says what it saw', async () => {
+  it('fails on timeout without retrying, and reports the last observed value', async () => {
     await write('three', { state: 'no' });
     expect(await wait('three', { jsonPath: '.data.state', value: 'yes' }, 1000).run()).toMatchObject({
       kind: 'failed',
@@ -74,11 +74,11 @@ describe('a wait for an object', () => {
     expect(await wait('four', { condition: 'object.data.x == "1"' }, 1000).run()).toMatchObject({
       kind: 'failed',
       reason: 'Timeout',
-      message: expect.stringContaining('(it is not there; '),
+      message: expect.stringContaining('(it does not exist; '),
     });
   });
 
-  it('stops at once with a cancel', async () => {
+  it('stops immediately on cancellation', async () => {
     const controller = new AbortController();
     const life = wait('five', { condition: 'object != null' });
     const running = waitHandler.run(life.attempt({ signal: controller.signal }));

@@ -1,4 +1,7 @@
-/** Control planes of member clusters: one real kube-apiserver each, on the etcd of the stack under prefixes of their own. */
+/**
+ * Member cluster control planes. Each is a real kube-apiserver that uses the local environment's etcd under its own
+ * prefix.
+ */
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,15 +18,15 @@ import type { KubeClient } from '../../kube/client.js';
 import { connect } from '../support/attempts.js';
 import { recordServer } from '../support/leftovers.js';
 
-/** A member cluster that runs. */
+/** A running member cluster. */
 export interface Child {
   name: string;
   server: string;
-  /** Certificate of its authority, PEM. */
+  /** The CA certificate, in PEM format. */
   ca: string;
-  /** As its administrator. */
+  /** An admin client. */
   kube: KubeClient;
-  /** Token of an account there that may do everything, as Clusternet's deployer may. */
+  /** The token of a cluster-admin ServiceAccount, like that of Clusternet's deployer. */
   token: string;
   stop(): Promise<void>;
 }
@@ -31,10 +34,10 @@ export interface Child {
 const DEPLOYER = 'clusternet-app-deployer';
 
 /**
- * Starts the API server of a member cluster. No controllers run in it: what they would do to objects (statuses,
- * removal of namespaces) does not happen, so tests write such statuses themselves.
+ * Starts the API server of a member cluster. It has no controllers, so nothing updates statuses or removes namespaces,
+ * and tests must write statuses themselves.
  *
- * @param dataDir of the stack that is up
+ * @param dataDir the data directory of the running local environment
  */
 export async function startChild(name: string, dataDir: string): Promise<Child> {
   const stack = dataPaths(dataDir);

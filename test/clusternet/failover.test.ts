@@ -1,4 +1,4 @@
-/** A plan moves an application between two member clusters and back, seen in the clusters themselves. */
+/** A plan moves an application between two member clusters and back. The tests verify this in the member clusters. */
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pollUntilEqual } from '../support/poll-expect.js';
@@ -33,7 +33,7 @@ const subscriptionKey = (name: string) => ({
   name,
 });
 
-/** An application that runs in sites before anything fails over. */
+/** Deploys an application to the given sites before a failover. */
 async function application(...sites: Site[]): Promise<Feed> {
   const name = unique('shop');
   const feed = rig.feed(name);
@@ -85,7 +85,7 @@ async function run(name: string, actions: Action[]): Promise<DRPlanExecution> {
 }
 
 describe('a failover', () => {
-  it('moves an application and changes it, and a revert brings everything back [S3.38]', async () => {
+  it('moves and changes an application, and a revert restores everything [S3.38]', async () => {
     const feed = await application('a');
     const done = await run('shop', [move(feed, ['a'], ['b']), promote(feed, 'b')]);
     expect(done.status).toMatchObject({ phase: 'Succeeded' });
@@ -107,7 +107,7 @@ describe('a failover', () => {
     ).toBeUndefined();
   });
 
-  it('away from a cluster out of reach says StopUnconfirmed: a condition, an Event, and the workload runs on [S3.41]', async () => {
+  it('from an unreachable cluster reports StopUnconfirmed as a condition and an Event, and the workload keeps running [S3.41]', async () => {
     const feed = await application('a', 'b');
     await rig.quirk('b', 'notReady', 'yes');
     const done = await run('lost', [move(feed, ['a', 'b'], ['a'])]);
@@ -151,7 +151,7 @@ describe('drover check clusternet', () => {
   };
 
   it(
-    'finds that everything holds, looks into the clusters, and leaves nothing behind',
+    'passes every check, reads the member clusters, and leaves nothing behind',
     { tags: ['nightly'] },
     async () => {
       const clusters = `${rig.binding('a')},${rig.binding('b')}`;
@@ -172,25 +172,25 @@ describe('drover check clusternet', () => {
     },
   );
 
-  it('says what did not hold, and removes what it made', { tags: ['nightly'] }, async () => {
+  it('reports the check that failed, and cleans up', { tags: ['nightly'] }, async () => {
     await rig.quirk('a', 'fail', 'no space left');
     const { code, out } = await check('--clusters', rig.binding('a'), '--yes', '--timeout', '3');
     await rig.quirk('a', 'fail', null);
     expect(code).toBe(1);
-    expect(out).toMatch(/failed .* a Subscription brings its feed .* not within 3 s: .* says "Failure"/);
-    expect(out).toMatch(/skipped .* needs what has just failed/);
+    expect(out).toMatch(/failed .* a Subscription delivers its feed .* timed out after 3 s: .* reports "Failure"/);
+    expect(out).toMatch(/skipped .* depends on a check that failed/);
     expect(await leftovers()).toEqual([]);
   });
 
   it(
-    'does not begin without a yes, nor with a cluster that is not there',
+    'does not start without --yes or with an unknown cluster',
     { tags: ['nightly'] },
     async () => {
       expect(await check('--clusters', rig.binding('a'))).toMatchObject({ code: 4 });
       const unknown = await check('--clusters', 'nowhere', '--yes');
       expect(unknown).toMatchObject({
         code: 3,
-        err: expect.stringContaining('there is no ManagedCluster nowhere'),
+        err: expect.stringContaining('ManagedCluster nowhere not found'),
       });
     },
   );

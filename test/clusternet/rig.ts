@@ -1,4 +1,4 @@
-/** Two member clusters with real API servers under the stack's own one as the parent. */
+/** A test environment of two member clusters with real API servers. The local environment is their parent cluster. */
 import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
 import { pollUntilEqual } from '../support/poll-expect.js';
@@ -19,29 +19,30 @@ const SECRET = 'child-cluster-deployer';
 export type Site = 'a' | 'b';
 export type Quirk = keyof Omit<typeof simulatorAnnotations, 'renderedFrom' | 'child'>;
 
-/** The rig, and what tests do with it. */
 export interface Rig {
-  /** The parent as its administrator. */
+  /** An admin client for the parent cluster. */
   parent: KubeClient;
-  /** Marks everything of this rig. */
+  /** A unique id that marks the objects of this environment. */
   id: string;
   proxy: SocketProxy;
   child(site: Site): Child;
   /** Namespace of a site's ManagedCluster in the parent. */
   namespaceOf(site: Site): string;
-  /** As Clusternet writes bindings. */
+  /** The site's name as it appears in Clusternet bindings. */
   binding(site: Site): string;
-  /** Subscribers that choose sites. */
+  /** Builds subscribers that select the given sites. */
   to(...sites: string[]): { clusterAffinity: Record<string, unknown> }[];
-  /** A feed in the rig's application namespace, which exists in both children. */
+  /** Builds a feed in the application namespace, which exists in both member clusters. */
   feed(name: string, kind?: 'ConfigMap' | 'Deployment'): Feed;
-  /** Makes, or changes, the Manifest that a feed means. */
+  /** Creates or updates the Manifest that a feed refers to. */
   manifest(feed: Feed, content: Record<string, unknown>): Promise<void>;
-  /** The object of a feed in a child. */
+  /** Reads a feed's object from a member cluster. */
   seen(site: Site, feed: Feed): Promise<(KubeObject & { data?: Record<string, string> }) | undefined>;
-  /** Turns a quirk of the simulator on, or off with null, and waits until the cluster shows it. */
+  /**
+   * Enables a simulator fault, or disables it with null. For `notReady`, waits until the cluster's status reflects it.
+   */
   quirk(site: Site, quirk: Quirk, value: string | null): Promise<void>;
-  /** Removes, or brings back, what the deployer needs in a child. */
+  /** Deletes or recreates the Secret that the deployer needs to reach a member cluster. */
   credentials(site: Site, present: boolean): Promise<void>;
   close(): Promise<void>;
 }
@@ -53,7 +54,7 @@ export interface Feed {
   namespace: string;
 }
 
-/** Opens a rig; the stack must be up. */
+/** Starts the test environment. The local environment must be running. */
 export async function openRig(): Promise<Rig> {
   const parent = connect(servers.kubeconfig);
   const id = randomUUID().slice(0, 8);

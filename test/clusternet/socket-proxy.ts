@@ -1,6 +1,6 @@
 /**
- * Serves `proxies.clusternet.io/v1alpha1` as Clusternet's hub does: an API of the parent's own, behind its aggregator,
- * that hands requests on to member clusters.
+ * Serves `proxies.clusternet.io/v1alpha1` as the Clusternet hub does: an aggregated API on the parent cluster that
+ * forwards requests to member clusters.
  */
 import { createServer } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -13,9 +13,8 @@ import { vi } from 'vitest';
 import { CertificateAuthority } from '../../local/certificates.js';
 import type { KubeClient } from '../../kube/client.js';
 
-/** The proxy that runs. */
 export interface SocketProxy {
-  /** What was asked of children, as `METHOD path`. */
+  /** The requests forwarded to member clusters, as `METHOD path`. */
   readonly asked: string[];
   stop(): Promise<void>;
 }
@@ -24,10 +23,10 @@ const API = 'proxies.clusternet.io/v1alpha1';
 const SERVICE = 'clusternet-hub-for-tests';
 const PREFIX = `/apis/${API}`;
 const PROXIED = /^\/apis\/proxies\.clusternet\.io\/v1alpha1\/sockets\/([^/]+)\/proxy\/direct(\/.*)?$/;
-/** The user whom clients impersonate so that the token of the child can travel beside. */
+/** The user that clients impersonate so that they can pass the member cluster's token as an extra field. */
 const USER = 'clusternet';
 
-/** Starts the proxy and registers it with the parent; `servers` tells the address of a cluster by its id. */
+/** Starts the proxy and registers it with the parent. `servers` maps cluster ids to addresses. */
 export async function startSocketProxy(
   parent: KubeClient,
   servers: ReadonlyMap<string, string>,
@@ -40,7 +39,7 @@ export async function startSocketProxy(
     hosts: ['localhost', '127.0.0.1'],
     usage: ['server'],
   });
-  // The hub does not check certificates of children either.
+  // The real hub does not verify the certificates of member clusters either.
   const agent = new Agent({ connect: { rejectUnauthorized: false } });
   const asked: string[] = [];
   const server = createServer({ cert: pair.cert, key: pair.key }, (incoming, outgoing) => {
@@ -90,7 +89,7 @@ export async function startSocketProxy(
   return {
     asked,
     async stop() {
-      // First, or the parent finds an API that does not answer and removes no namespace any more.
+      // Unregister first. An unresponsive aggregated API blocks all namespace deletions in the parent.
       for (const { apiVersion = '', kind = '', metadata } of objects.reverse()) {
         await parent.delete({ apiVersion, kind, ...metadata });
       }

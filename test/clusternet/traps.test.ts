@@ -1,6 +1,6 @@
 /**
- * What Clusternet does not do, or does not say, one by one (seen in the clusters themselves), and what an action makes
- * of it.
+ * Clusternet pitfalls: things that it silently skips or does not report, as observed in the member clusters, and how
+ * actions handle each of them.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pollUntilEqual } from '../support/poll-expect.js';
@@ -51,13 +51,13 @@ const localization = (block: Omit<LocalizationAction, 'namespace'>): Life =>
     localization: { namespace: rig.namespaceOf('a'), ...block },
   });
 
-/** A feed with content, and a Subscription of the same name that has brought it to sites. */
+/** Creates a feed and deploys it to the given sites with a Subscription of the same name. */
 async function deployed(...sites: Site[]): Promise<{ feed: Feed; base: Life }> {
   const feed = rig.feed(unique('web'));
   await rig.manifest(feed, { data: { mode: 'standby' } });
   const base = subscription({ name: feed.name, feeds: [feed], subscribers: rig.to(...sites) });
   const result = await base.run();
-  expect(result).toMatchObject({ kind: 'succeeded', message: matching(/seen ready in .* itself/) });
+  expect(result).toMatchObject({ kind: 'succeeded', message: matching(/verified ready in .+/) });
   for (const site of sites) expect(result).toMatchObject({ message: containing(rig.binding(site)) });
   return { feed, base };
 }
@@ -66,7 +66,7 @@ const modeIn = async (site: Site, feed: Feed): Promise<string | undefined> =>
   (await rig.seen(site, feed))?.data?.mode;
 
 describe('clusterAffinity that matches no cluster', () => {
-  it('removes the feeds everywhere when it is sent, so it is refused [S3.39]', async () => {
+  it('is rejected, because it would remove the feeds everywhere [S3.39]', async () => {
     const { feed, base } = await deployed('a', 'b');
     const none = { operation: 'Patch' as const, name: feed.name, subscribers: rig.to('nowhere') };
     expect(await subscription(none).run()).toMatchObject({
@@ -83,7 +83,7 @@ describe('clusterAffinity that matches no cluster', () => {
 });
 
 describe('clusters that are not Ready', () => {
-  it('would take everything down when they alone are chosen, so that is refused, and so is an undo to them [S3.39]', async () => {
+  it('cannot be the only targets of a change or an undo, because that would remove the workload everywhere [S3.39]', async () => {
     const { feed, base } = await deployed('a');
     const move = subscription({ operation: 'Patch', name: feed.name, subscribers: rig.to('b') });
     await move.capture();
@@ -107,8 +107,8 @@ describe('clusters that are not Ready', () => {
   });
 });
 
-describe('two Bases for one cluster, which a race of Clusternet makes', () => {
-  it('do not keep a change from being ready, and what does not follow is told [S3.37]', async () => {
+describe('two Bases for one cluster, created by a race in Clusternet', () => {
+  it('do not block readiness, and the stale Description is reported [S3.37]', async () => {
     await rig.quirk('a', 'twoBases', 'yes');
     const { feed } = await deployed('a');
     await rig.quirk('a', 'twoBases', null);
@@ -116,7 +116,7 @@ describe('two Bases for one cluster, which a race of Clusternet makes', () => {
     await rig.manifest(second, { data: { mode: 'standby' } });
     expect(await subscription({ operation: 'Patch', name: feed.name, feeds: [second] }).run()).toMatchObject({
       kind: 'succeeded',
-      message: matching(/seen ready in .* itself; Clusternet has made more than one Base/),
+      message: matching(/verified ready in .+; Clusternet created duplicate Bases/),
     });
     expect(await modeIn('a', second)).toBe('standby');
     const remove = subscription({ operation: 'Delete', name: feed.name });
@@ -126,7 +126,7 @@ describe('two Bases for one cluster, which a race of Clusternet makes', () => {
 });
 
 describe('a Success that is older than the spec', () => {
-  it('is not believed: the action waits for what the cluster has [S3.37]', async () => {
+  it('is ignored, and the action waits for the objects in the cluster [S3.37]', async () => {
     const { feed, base } = await deployed('a');
     const second = rig.feed(unique('web'));
     await rig.manifest(second, { data: { mode: 'standby' } });
@@ -146,7 +146,7 @@ describe('a Success that is older than the spec', () => {
 });
 
 describe('a Description that stays empty', () => {
-  it('is waited for no longer than the timeout, and Replace gets the deployment going again [S3.37]', async () => {
+  it('is waited for only until the timeout, and Replace restarts the deployment [S3.37]', async () => {
     await rig.credentials('a', false);
     const feed = rig.feed(unique('web'));
     await rig.manifest(feed, { data: { mode: 'standby' } });
@@ -166,7 +166,7 @@ describe('a Description that stays empty', () => {
 });
 
 describe('an override that cannot be applied', () => {
-  it('stops everything that goes to the cluster, and the wait says which one it is [S3.35]', async () => {
+  it('blocks all deployments to the cluster, and the wait identifies the override [S3.35]', async () => {
     const { feed, base } = await deployed('a');
     const broken = {
       apiVersion: APPS,
@@ -188,14 +188,14 @@ describe('an override that cannot be applied', () => {
     expect(await change.run()).toMatchObject({
       kind: 'retry',
       message: matching(
-        /Description does not hold ConfigMap .*failed to convert patch \{"data":.*told of Localization .*-broken/,
+        /Description does not contain ConfigMap .*failed to convert patch \{"data":.*also reported for Localization .*-broken/,
       ),
     });
     await bench.kube.delete({ ...broken, ...broken.metadata });
     await base.undo();
   });
 
-  it('is refused where an action would write it [S3.35]', async () => {
+  it('is rejected if an action would write it [S3.35]', async () => {
     const feed = rig.feed('any');
     const overrides = [{ name: 'o', type: 'MergePatch', value: '{a: [' }];
     expect(await localization({ name: 'x', feed, overrides }).run()).toMatchObject({
@@ -207,7 +207,7 @@ describe('an override that cannot be applied', () => {
 });
 
 describe('ApplyLater', () => {
-  it('changes nothing in the cluster, and the action says so [S3.31]', async () => {
+  it('changes nothing in the cluster, and the action reports that [S3.31]', async () => {
     const { feed, base } = await deployed('a');
     const later = localization({
       name: `${feed.name}-later`,
@@ -225,7 +225,7 @@ describe('ApplyLater', () => {
 });
 
 describe('Localizations of equal priority', () => {
-  it('are told: which of them wins is chance [S3.34]', async () => {
+  it('cause a warning, because the winner is unpredictable [S3.34]', async () => {
     const { feed, base } = await deployed('a');
     const make = (name: string, priority: number): Life =>
       localization({
@@ -257,14 +257,14 @@ describe('a JSONPatch whose path does not exist', () => {
       overrides: [{ name: 'patch', type: 'JSONPatch', value }],
     });
 
-  it('is passed over without a word when it is sent, so it is refused [S3.35]', async () => {
+  it('is rejected, because Clusternet would silently skip it [S3.35]', async () => {
     const { feed, base } = await deployed('a');
     const value = '[{op: replace, path: /data/mode, value: active}, {op: remove, path: /data/no}]';
     expect(await patch(feed, 'missing', value).run()).toMatchObject({
       kind: 'failed',
       reason: 'InvalidOverride',
       effect: 'None',
-      message: matching(/overrides\[0\] "patch": operation 2 names path \/data\/no/),
+      message: matching(/overrides\[0\] "patch": operation 2 refers to path \/data\/no/),
     });
     await bench.kube.create({
       apiVersion: APPS,
@@ -284,7 +284,7 @@ describe('a JSONPatch whose path does not exist', () => {
     await base.undo();
   });
 
-  it('is added by a replace of a key, which is sent with a doubt [S3.35]', async () => {
+  it('is sent with a warning if it replaces a missing key, which Clusternet adds [S3.35]', async () => {
     const { feed, base } = await deployed('a');
     const adds = patch(feed, 'new', '[{op: replace, path: /data/extra, value: x}]');
     expect(await adds.run()).toMatchObject({
@@ -297,7 +297,7 @@ describe('a JSONPatch whose path does not exist', () => {
     await base.undo();
   });
 
-  it('is taken when an override before it makes the path, in the same Localization or in one of lower priority [S3.35]', async () => {
+  it('is accepted if an earlier override creates the path, in the same Localization or one of lower priority [S3.35]', async () => {
     const { feed, base } = await deployed('a');
     const adds = patch(feed, 'adds', '[{op: add, path: /data/extra, value: x}]', 100);
     expect(await adds.run()).toMatchObject({ kind: 'succeeded' });
@@ -313,7 +313,7 @@ describe('a JSONPatch whose path does not exist', () => {
     await base.undo();
   });
 
-  it('inside a text field is left to Clusternet', async () => {
+  it('is left to Clusternet if the path is inside a string field', async () => {
     const feed = rig.feed(unique('web'));
     await rig.manifest(feed, { data: { config: '{"level": 1}' } });
     const base = subscription({ name: feed.name, feeds: [feed], subscribers: rig.to('a') });
@@ -344,7 +344,7 @@ describe('a JSONPatch whose path does not exist', () => {
 });
 
 describe('a removal', () => {
-  it('that lags is waited for: the action ends when the cluster has let go [S3.40]', async () => {
+  it('that lags is waited for until the object is gone from the cluster [S3.40]', async () => {
     const { feed } = await deployed('a');
     await rig.quirk('a', 'lag', '3');
     const remove = subscription({ operation: 'Delete', name: feed.name });
@@ -356,7 +356,7 @@ describe('a removal', () => {
     expect(await rig.seen('a', feed)).toBeUndefined();
   });
 
-  it('that Clusternet has yet to do is not confirmed, though the Subscription is gone [S3.40]', async () => {
+  it('that is still pending in Clusternet is unconfirmed, even though the Subscription is gone [S3.40]', async () => {
     const { feed } = await deployed('a');
     await rig.quirk('a', 'lag', '60');
     const remove = subscription({ operation: 'Delete', name: feed.name }, { timeoutMs: 5000 });
@@ -364,7 +364,7 @@ describe('a removal', () => {
     const result = await remove.run();
     expect(result).toMatchObject({
       kind: 'succeeded',
-      message: matching(/^StopUnconfirmed: .*\/site-a does not answer Clusternet, .*Description /),
+      message: matching(/^StopUnconfirmed: .*\/site-a is not responding to Clusternet, .*Description /),
       outputs: { stopUnconfirmed: [rig.binding('a')] },
     });
     expect(await bench.kube.get(key(feed.name))).toBeUndefined();
@@ -387,14 +387,14 @@ describe('a removal', () => {
     await child.patch(feed, { metadata: { finalizers: null } }, { kind: 'merge' });
   });
 
-  it('from a cluster out of reach leaves the workload running, on undo too [S3.41]', async () => {
+  it('from an unreachable cluster leaves the workload running, also on undo [S3.41]', async () => {
     const { feed, base } = await deployed('b');
     await rig.quirk('b', 'notReady', 'yes');
     const result = await base.undo();
     await rig.quirk('b', 'notReady', null);
     expect(result).toMatchObject({
       kind: 'succeeded',
-      message: containing(`StopUnconfirmed: ${rig.binding('b')} is out of reach`),
+      message: containing(`StopUnconfirmed: ${rig.binding('b')} is unreachable`),
       outputs: { stopUnconfirmed: [rig.binding('b')] },
     });
     expect(await modeIn('b', feed)).toBe('standby');
@@ -402,8 +402,8 @@ describe('a removal', () => {
   });
 });
 
-describe('drift, which nobody repairs', () => {
-  it('is told, by place and without values [S3.38]', async () => {
+describe('drift, which Clusternet does not repair', () => {
+  it('is reported by path, without values [S3.38]', async () => {
     const { feed, base } = await deployed('a');
     await rig.child('a').kube.patch(feed, { data: { mode: 'changed by hand' } }, { kind: 'merge' });
     const again = subscription({ operation: 'Patch', name: feed.name, feeds: [feed] });
@@ -415,7 +415,7 @@ describe('drift, which nobody repairs', () => {
     await base.undo();
   });
 
-  it('of a chart is not looked at: its release is believed, and the message says so', async () => {
+  it('is not checked for a chart, and the message states that only the release status was used', async () => {
     const name = unique('chart');
     const chart = { apiVersion: APPS, kind: 'HelmChart', namespace: bench.namespace, name };
     await bench.kube.create({
@@ -428,14 +428,14 @@ describe('drift, which nobody repairs', () => {
     const result = await base.run();
     expect(result).toMatchObject({
       kind: 'succeeded',
-      message: matching(/not looked into .* a Helm chart has made is judged by its release/),
+      message: matching(/not verified in .* a Helm chart are checked only through the release status/),
     });
-    expect(result.message).not.toContain('seen ready');
+    expect(result.message).not.toContain('verified ready');
     await base.undo();
     await bench.kube.delete(chart);
   });
 
-  it('to no replicas at all is not ready, nor is a workload whose controller has not answered [S3.38]', async () => {
+  it('to zero replicas counts as not ready, as does a workload that its controller has not observed [S3.38]', async () => {
     const feed = rig.feed(unique('app'), 'Deployment');
     const labels = { app: feed.name };
     const container = { name: 'main', image: 'example.invalid/app:1' };
@@ -446,8 +446,8 @@ describe('drift, which nobody repairs', () => {
     expect(await base.run()).toMatchObject({
       kind: 'retry',
       reason: 'NotReady',
-      // Two Bases, which Clusternet makes at times, have it written twice.
-      message: matching(/waits for its controller to see generation \d/),
+      // Clusternet sometimes creates two Bases, in which case the object is written twice.
+      message: matching(/is waiting for its controller to observe generation \d/),
     });
     const child = rig.child('a').kube;
     const count = { replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 2 };
@@ -456,7 +456,7 @@ describe('drift, which nobody repairs', () => {
     await child.patch(feed, { status }, { kind: 'merge', subresource: 'status' });
     expect(await base.run()).toMatchObject({
       kind: 'retry',
-      message: containing('is scaled to 0 there, and 2 replicas are wanted'),
+      message: containing('is scaled to 0 but should have 2 replicas'),
     });
     await child.patch(feed, { spec: { replicas: 2 } }, { kind: 'merge' });
     await child.patch(
@@ -464,13 +464,13 @@ describe('drift, which nobody repairs', () => {
       { status: { ...status, observedGeneration: 3 } },
       { kind: 'merge', subresource: 'status' },
     );
-    expect(await base.run()).toMatchObject({ kind: 'succeeded', message: containing('seen ready in') });
+    expect(await base.run()).toMatchObject({ kind: 'succeeded', message: containing('verified ready in') });
     await base.undo();
   });
 });
 
-describe('a cluster that cannot be looked into', () => {
-  it('is judged by its Description alone, and the message says so and why [S3.38]', async () => {
+describe('a cluster that cannot be read', () => {
+  it('is evaluated by its Description alone, and the message explains why [S3.38]', async () => {
     const { feed, base } = await deployed('a', 'b');
     await rig.credentials('b', false);
     const again = subscription({ operation: 'Patch', name: feed.name, feeds: [feed] });
