@@ -103,7 +103,7 @@ async function moveIn(to: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  house = await mkdtemp(join(tmpdir(), 'drover-house-'));
+  house = await mkdtemp(join(tmpdir(), 'drover-extensibility-'));
   await copyHouse(house);
   await moveIn(house);
   await compile('-p', 'tsconfig.json');
