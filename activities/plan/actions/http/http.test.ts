@@ -209,7 +209,7 @@ describe('responses', () => {
     expect(await send({ url: `${url}/x`, method: 'POST' })).toEqual({
       kind: 'retry',
       reason: 'HTTPStatus',
-      message: `POST ${url}/x answered 503 ("maintenance")`,
+      message: `POST ${url}/x returned 503 ("maintenance")`,
       outputs: { httpResponse: { statusCode: 503, body: 'maintenance\n' } },
       round: 'Refused',
       effect: 'Unknown',
