@@ -158,7 +158,7 @@ describe('attempts on a real server', () => {
     expect(outcomes.exhausted).toMatchObject({
       phase: 'Failed',
       reason: 'HTTPStatus',
-      message: `failed after 3 attempts (last: POST ${url} answered 503 ("here"))`,
+      message: `failed after 3 attempts (last: POST ${url} returned 503 ("here"))`,
       outputs: { httpResponse: { statusCode: 503, body: 'here' } },
       retryCount: 2,
     });
