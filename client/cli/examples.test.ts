@@ -1,4 +1,4 @@
-/** What help and pages show is what works: every example is read by the command line itself. */
+/** Parses every example in the help texts and the manual with the CLI itself. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CommanderError } from 'commander';
@@ -9,7 +9,7 @@ import { guardPassThrough } from './core/arguments.js';
 import { commandLine } from './testing/command-line.js';
 import type { CommandLine } from './testing/command-line.js';
 
-/** The command line without what it does. */
+/** Builds a CLI that records commands instead of running them. */
 function build(): CommandLine & { performed: string[] } {
   const performed: string[] = [];
   const line = commandLine({
@@ -21,7 +21,7 @@ function build(): CommandLine & { performed: string[] } {
   return { ...line, performed };
 }
 
-/** What help says of a command and of all below it. */
+/** Returns the help text of a command. */
 async function helpOf(path: readonly string[]): Promise<string> {
   const { program, written } = build();
   await program.parseAsync([...path, '--help'], { from: 'user' }).catch((error: unknown) => {
@@ -30,7 +30,7 @@ async function helpOf(path: readonly string[]): Promise<string> {
   return written.join('');
 }
 
-/** Lines of shell that call the command line, whole also where they go on in the next one. */
+/** Extracts the shell lines that call the CLI, joining continuation lines. */
 function linesOf(text: string): string[] {
   return text
     .replaceAll(/\\\n\s*/g, '')
@@ -39,7 +39,7 @@ function linesOf(text: string): string[] {
     .filter((line) => line !== undefined);
 }
 
-/** Arguments of a line, as a shell makes them: quotes, no comment, no redirection. */
+/** Splits a line into arguments as a shell does: handles quotes, and drops comments and redirections. */
 function argumentsOf(line: string): string[] {
   const words = [...line.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(
     ([, double, single, plain]) => double ?? single ?? plain ?? '',
@@ -76,12 +76,12 @@ const switchover = parseAllDocuments(readFileSync('examples/switchover/20-plan.y
   .map((document) => document.toJS() as DRPlan | null)
   .find((object) => object?.kind === 'DRPlan');
 
-describe('[F23] an example', () => {
-  it('stands in every help and on the pages', () => {
+describe('CLI examples', () => {
+  it('are found in the help texts and the manual', () => {
     expect(examples.length).toBeGreaterThan(60);
   });
 
-  it.each(examples)('of %s is a command line that there is: drover %s', async (_, line) => {
+  it.each(examples)('in %s parse as a valid command: drover %s', async (_, line) => {
     const { program, written, performed } = build();
     const words = argumentsOf(line);
     await program.parseAsync(guardPassThrough(program, words), { from: 'user' }).catch((error: unknown) => {

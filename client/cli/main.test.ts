@@ -23,7 +23,7 @@ async function failing(...args: string[]): Promise<{ written: string; exitCode: 
   return { written, exitCode: process.exitCode };
 }
 
-it('a failure is told without colours where none are wanted, wherever that is said [F24]', async () => {
+it('prints an error without colors, wherever --no-color appears', async () => {
   const coloured = await failing('get', 'pods');
   expect(coloured).toMatchObject({
     written: expect.stringContaining('\x1b[31merror:') as string,
@@ -34,7 +34,7 @@ it('a failure is told without colours where none are wanted, wherever that is sa
     ['get', 'pods', '--no-color'],
   ]) {
     const { written } = await failing(...args);
-    expect(written).toMatch(/^error: "pods" is none of/);
+    expect(written).toMatch(/^error: unknown kind "pods"; expected one of/);
     expect(written).not.toContain('\x1b');
   }
 });

@@ -9,7 +9,7 @@ import { commandLine } from './testing/command-line.js';
 /** Not `workflows`: running workflows compare their messages with earlier ones, so a new wording can break a replay. */
 const SHIPPED_CODE = 'activities api client components crd-bridge demo kube local runtime worker'.split(' ');
 
-/** Lines that are no comments, as `file:line: text`. */
+/** Non-comment lines, as `file:line: text`. */
 const lines = SHIPPED_CODE.flatMap((dir) =>
   readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((file) => /(?<!\.test)\.ts$/.test(file))

@@ -9,7 +9,7 @@ const program = new Command()
   .option('--no-color');
 
 describe('arguments for kubectl', () => {
-  it('keeps options behind kubectl from this program', () => {
+  it('does not parse options that follow kubectl', () => {
     expect(guardPassThrough(program, ['kubectl', 'get', 'drpx', '-n', 'x', '--help'])).toEqual([
       'kubectl',
       '--',
@@ -21,18 +21,18 @@ describe('arguments for kubectl', () => {
     ]);
   });
 
-  it('finds the command behind options with and without a value', () => {
+  it('finds the command after options with and without a value', () => {
     expect(
       guardPassThrough(program, ['--no-color', '--data-dir', 'kubectl', 'kubectl', '-o', 'yaml']),
     ).toEqual(['--no-color', '--data-dir', 'kubectl', 'kubectl', '--', '-o', 'yaml']);
   });
 
-  it('knows the values of all options, in both spellings', () => {
+  it('skips option values in both the separate and the = form', () => {
     const words = ['--encryption-keys', 'secret:ns/keys', '-n', 'kubectl', '--namespace=x', 'kubectl', 'get'];
     expect(guardPassThrough(program, words)).toEqual([...words.slice(0, -1), '--', 'get']);
   });
 
-  it('leaves other commands alone', () => {
+  it('leaves other commands unchanged', () => {
     expect(guardPassThrough(program, ['run', 'kubectl'])).toEqual(['run', 'kubectl']);
     expect(guardPassThrough(program, ['--help'])).toEqual(['--help']);
   });

@@ -33,8 +33,8 @@ async function bringUp(): Promise<void> {
 const plainly = { env: {}, asKubectlPlugin: false };
 const asPlugin = { env: {}, asKubectlPlugin: true };
 
-describe('the choice of a cluster', () => {
-  it('is the data dir that is up', async () => {
+describe('cluster selection', () => {
+  it('uses the data directory of a running environment', async () => {
     await bringUp();
     const cluster = await openCluster({ dataDir: folder }, plainly);
     expect(cluster.context).toBe('drover');
@@ -46,7 +46,7 @@ describe('the choice of a cluster', () => {
     ['http://127.0.0.1:1', '127.0.0.1:7233'],
     ['http://127.0.0.1:2', undefined],
   ])(
-    'is the current one, and a data dir that is up for %s adds Temporal %s',
+    'uses the current cluster, and with a data directory running for %s, Temporal %s',
     async ([kubernetes, temporal]) => {
       await writeFile(
         join(folder, 'endpoints.json'),
@@ -60,7 +60,7 @@ describe('the choice of a cluster', () => {
     },
   );
 
-  it('is a kubeconfig that was named, though a data dir is up', async () => {
+  it('prefers an explicit kubeconfig to a running data directory', async () => {
     await bringUp();
     const cluster = await openCluster({ dataDir: folder, kubeconfig: own }, plainly);
     expect(cluster.context).toBe('production');
@@ -68,51 +68,51 @@ describe('the choice of a cluster', () => {
     expect(cluster.embedded).toBeUndefined();
   });
 
-  it('lets a namespace that was named win', async () => {
+  it('prefers an explicit namespace to that of the context', async () => {
     const cluster = await openCluster({ kubeconfig: own, namespace: 'other' }, plainly);
     expect(cluster.namespace).toBe('other');
   });
 
-  it('never is a KUBECONFIG of the environment alone', async () => {
+  it('never uses the KUBECONFIG variable without a flag', async () => {
     const error = await chooseKubeconfig(
       { dataDir: join(folder, 'none') },
       { env: { KUBECONFIG: own }, asKubectlPlugin: false },
     ).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(CliError);
-    expect((error as CliError).message).toContain('nothing is up in');
+    expect((error as CliError).message).toContain('nothing is running in');
     expect((error as CliError).hints.join('\n')).toContain(`KUBECONFIG=${own} is not used`);
   });
 
-  it('is the current one when asked for, and as a kubectl plugin', async () => {
+  it('uses the current cluster on request, and as a kubectl plugin', async () => {
     expect(await chooseKubeconfig({ useCurrentCluster: true }, plainly)).toEqual({ kind: 'user' });
     expect(await chooseKubeconfig({}, asPlugin)).toEqual({ kind: 'user' });
   });
 
-  it('is a data dir for a kubectl plugin only when it is named', async () => {
+  it('uses a data directory as a kubectl plugin only if it is specified', async () => {
     await bringUp();
     expect((await chooseKubeconfig({ dataDir: folder }, asPlugin)).kind).toBe('embedded');
   });
 
-  it('refuses flags that contradict each other', async () => {
+  it('rejects mutually exclusive flags', async () => {
     await expect(chooseKubeconfig({ kubeconfig: own, useCurrentCluster: true }, plainly)).rejects.toThrow(
-      'contradict each other',
+      'are mutually exclusive',
     );
   });
 
-  it('names the contexts there are when one is unknown', async () => {
+  it('lists the available contexts when one is unknown', async () => {
     const error = await openCluster({ kubeconfig: own, context: 'staging' }, plainly).catch(
       (caught: unknown) => caught,
     );
     expect((error as CliError).message).toContain('has no context "staging"');
-    expect((error as CliError).hints).toEqual(['it has: production']);
+    expect((error as CliError).hints).toEqual(['available contexts: production']);
   });
 
-  it('says when a kubeconfig file is missing or broken', async () => {
+  it('reports a missing or invalid kubeconfig file', async () => {
     await expect(openCluster({ kubeconfig: join(folder, 'missing') }, plainly)).rejects.toThrow(
-      'there is no kubeconfig file',
+/kubeconfig file .* not found/,
     );
     const broken = join(folder, 'broken');
     await writeFile(broken, 'contexts: [');
-    await expect(openCluster({ kubeconfig: broken }, plainly)).rejects.toThrow('cannot be read');
+    await expect(openCluster({ kubeconfig: broken }, plainly)).rejects.toThrow('cannot read kubeconfig');
   });
 });

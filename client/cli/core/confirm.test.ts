@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ask } from './confirm.js';
 import { createStyle } from './render/style.js';
 
-/** Asks, types `typed`, and tells the answer with all that was written. */
+/** Prompts, types `typed`, and returns the answer and all output. */
 async function asked(typed: string, color: boolean): Promise<{ answer: boolean; written: string }> {
   const input = new PassThrough();
   const output = new PassThrough();
@@ -11,18 +11,18 @@ async function asked(typed: string, color: boolean): Promise<{ answer: boolean; 
   output.on('data', (chunk: Buffer) => {
     const wasAsked = written.includes('(y/N)');
     written += chunk.toString();
-    // It listens once what it has written is out.
+    // The prompt reads input only after it has been written.
     if (!wasAsked && written.includes('(y/N)')) setImmediate(() => input.write(typed));
   });
   const answer = await ask('Start this run?', createStyle({ color, unicode: true }), { input, output });
   return { answer, written };
 }
 
-// oxlint-disable-next-line no-control-regex -- the sequences that set colours are what is looked for
+// oxlint-disable-next-line no-control-regex -- matches ANSI color sequences
 const COLOURS = /\x1b\[[0-9;]*m/;
 
-describe('a question', () => {
-  it('is asked without colours where none are wanted [F24]', async () => {
+describe('a confirmation prompt', () => {
+  it('has no colors when they are disabled', async () => {
     const plain = await asked('y\r', false);
     expect(plain.answer).toBe(true);
     expect(plain.written).toContain('Start this run?');
@@ -30,14 +30,14 @@ describe('a question', () => {
     expect((await asked('y\r', true)).written).toMatch(COLOURS);
   });
 
-  it('is answered with no unless somebody says yes', async () => {
+  it('defaults to no unless the answer is yes', async () => {
     expect((await asked('\r', false)).answer).toBe(false);
     expect((await asked('n\r', false)).answer).toBe(false);
     expect((await asked('yellow\r', false)).answer).toBe(false);
     expect((await asked('Yes\r', false)).answer).toBe(true);
   });
 
-  it('is answered with no where the input ends', async () => {
+  it('returns no when the input ends', async () => {
     const input = new PassThrough();
     const asking = ask('Start?', createStyle({ color: false, unicode: true }), {
       input,

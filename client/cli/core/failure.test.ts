@@ -6,8 +6,8 @@ import { describeFailure } from './failure.js';
 
 const options = { program: 'drover', verbose: false };
 
-describe('failures as they are told', () => {
-  it('keep hints and exit code of the command', () => {
+describe('failure descriptions', () => {
+  it('keep the hints and exit code of the command', () => {
     expect(describeFailure(usageError('no such kind', 'say plans'), options)).toEqual({
       message: 'no such kind',
       hints: ['say plans'],
@@ -15,7 +15,7 @@ describe('failures as they are told', () => {
     });
   });
 
-  it('say what to do when the API server does not answer', () => {
+  it('suggest a fix when the API server is unreachable', () => {
     const error = new KubeError('cannot be reached', { code: 0, reason: 'Unreachable' });
     const failure = describeFailure(error, options);
     expect(failure.exitCode).toBe(EXIT.error);
@@ -24,31 +24,31 @@ describe('failures as they are told', () => {
 
   it.each([
     [
-      'a missing right',
+      'a missing permission',
       'drplans is forbidden: User "x" cannot list',
       'drplans is forbidden',
-      'ask for the right',
+      'request the permission',
     ],
     [
-      'our own admission',
+      'Drover\'s admission webhook',
       'admission webhook "validate.dr.bkbcs.tencent.com" denied the request: plan "p" is in use',
-      'refused: plan "p" is in use',
+      'rejected: plan "p" is in use',
       undefined,
     ],
     [
-      'a webhook of somebody else',
+      'a third-party webhook',
       'admission webhook "policy.example.com" denied the request: no',
       'admission webhook "policy.example.com"',
-      'webhook policy.example.com; ask who keeps it',
+      'webhook policy.example.com; contact your cluster administrator',
     ],
-  ])('tell a 403 of %s', (_, text, message, hint) => {
+  ])('explain a 403 caused by %s', (_, text, message, hint) => {
     const failure = describeFailure(new KubeError(text, { code: 403, reason: 'Forbidden' }), options);
     expect(failure.message).toContain(message);
     if (hint === undefined) expect(failure.hints).toEqual([]);
     else expect(failure.hints[0]).toContain(hint);
   });
 
-  it('list the fields that the API server refused', () => {
+  it('list the fields that the API server rejected', () => {
     const error = new KubeError('is invalid', {
       code: 422,
       reason: 'Invalid',
@@ -57,7 +57,7 @@ describe('failures as they are told', () => {
     expect(describeFailure(error, options).hints).toEqual(['spec.planRef: too long']);
   });
 
-  it('do not say a second time what the message says already [F24]', () => {
+  it('do not repeat the message in the hints', () => {
     const error = new KubeError(
       'admission webhook "validate.dr.bkbcs.tencent.com" denied the request: spec.planRef: is too long',
       {
@@ -67,20 +67,20 @@ describe('failures as they are told', () => {
       },
     );
     expect(describeFailure(error, options)).toMatchObject({
-      message: 'refused: spec.planRef: is too long',
+      message: 'rejected: spec.planRef: is too long',
       hints: [],
     });
   });
 
-  it('say that the bridge is away, not what a webhook of its is called [F24]', () => {
+  it('report an unavailable bridge instead of the name of its webhook', () => {
     const error = new KubeError(
       'Internal error occurred: failed calling webhook "stamp.executions.dr.bkbcs.tencent.com": failed to call webhook: Post "https://127.0.0.1:20411/stamp?timeout=10s": dial tcp 127.0.0.1:20411: connect: connection refused',
       { code: 500, reason: 'InternalError' },
     );
     const { message, hints } = describeFailure(error, options);
-    expect(message).toMatch(/^the bridge does not answer/);
-    expect(hints[0]).toContain('"drover up" starts again what has died');
-    expect(hints.at(-1)).toMatch(/says: Post .*connection refused$/);
+    expect(message).toMatch(/^the bridge is not responding/);
+    expect(hints[0]).toContain('"drover up" restarts processes that have exited');
+    expect(hints.at(-1)).toMatch(/API server error: Post .*connection refused$/);
     const other = new KubeError('failed calling webhook "policy.example.com": no answer', {
       code: 500,
       reason: 'InternalError',
@@ -88,7 +88,7 @@ describe('failures as they are told', () => {
     expect(describeFailure(other, options).message).toBe(other.message);
   });
 
-  it('show a stack trace only when asked to', () => {
+  it('include a stack trace only in verbose mode', () => {
     const error = new Error('a bug');
     expect(describeFailure(error, options).hints).toEqual([]);
     expect(describeFailure(error, { ...options, verbose: true }).hints[0]).toContain('failure.test');

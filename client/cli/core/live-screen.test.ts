@@ -7,8 +7,8 @@ function record(size = { columns: 80, rows: 24 }) {
   return { writes, size, live: createLiveScreen(screen) };
 }
 
-describe('the live block', () => {
-  it('goes back over its own lines before it draws again, and writes nothing when nothing changed', () => {
+describe('the live screen', () => {
+  it('redraws over its own lines, and writes nothing if nothing changed', () => {
     const { writes, live } = record();
     live.draw(['a', 'b']);
     live.draw(['a', 'b']);
@@ -24,7 +24,7 @@ describe('the live block', () => {
     expect(writes.at(-1)).toBe('\u001b[2J\u001b[Ha\u001b[K\n\u001b[J');
   });
 
-  it('takes itself away and gives the cursor back', () => {
+  it('erases itself and restores the cursor on close', () => {
     const { writes, live } = record();
     live.draw(['a']);
     live.close();

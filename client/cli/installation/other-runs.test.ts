@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { findOtherRuns } from './other-runs.js';
 
-it('finds runs of other clusters by their ids, and neither its own nor what is no run of a plan', async () => {
+it('finds runs of other clusters by ID, and skips its own runs and workflows that are not plan runs', async () => {
   const ids = [
     'dr/c0ffee00/shop/mine/11111111',
     'dr/bbbbbbbb/shop/second/22222222',

@@ -5,15 +5,15 @@ import { cut, visibleWidth, wrap, clip, oneLine, padTo } from './text.js';
 const RED = '\u001b[31m';
 const PLAIN = '\u001b[39m';
 
-describe('texts from outside', () => {
-  it('become one line that cannot steer the terminal', () => {
+describe('untrusted text', () => {
+  it('becomes one line without terminal control sequences', () => {
     expect(oneLine(`a${RED}b\u001b[2J\nc\td\u0007`)).toBe('ab c d\ufffd');
     expect(oneLine('left\u202eright')).toBe('left\ufffdright');
   });
 });
 
 describe('widths', () => {
-  it('leave colours out', () => {
+  it('exclude color sequences', () => {
     const text = `${RED}abc${PLAIN}`;
     expect(visibleWidth(text)).toBe(3);
     expect(padTo(text, 5)).toBe(`${text}  `);
@@ -21,14 +21,14 @@ describe('widths', () => {
     expect(clip(text, 2)).toBe('a…');
   });
 
-  it('are kept by cutting', () => {
+  it('are enforced by truncation', () => {
     expect(cut('abcdef', 6)).toBe('abcdef');
     expect(cut('abcdef', 4)).toBe('abc…');
     expect(cut('abcdef', 4, false)).toBe('a...');
     expect(cut('abcdef', 0)).toBe('');
   });
 
-  it('are kept by breaking at spaces, and inside words that are too long', () => {
+  it('are enforced by wrapping at spaces, and inside words that are too long', () => {
     expect(wrap('one two three', 10)).toEqual(['one two', 'three']);
     expect(wrap('x'.repeat(25), 10)).toEqual(['x'.repeat(10), 'x'.repeat(10), 'x'.repeat(5)]);
     expect(wrap('', 10)).toEqual([]);
@@ -46,16 +46,16 @@ describe('wide characters', () => {
     ['é', 1],
     ['e\u0301', 1],
     ['\u001b[31m数\u001b[39m', 2],
-  ])('%s takes %i columns [F24]', (text, columns) => expect(visibleWidth(text)).toBe(columns));
+  ])('%s takes %i columns', (text, columns) => expect(visibleWidth(text)).toBe(columns));
 
-  it('are cut and wrapped by columns, and never in two [F24]', () => {
+  it('are truncated and wrapped by columns, and never split', () => {
     expect(cut('数据库切换', 7)).toBe('数据库…');
     expect(cut('数据库', 6)).toBe('数据库');
     expect(cut('ab🚀cd', 4)).toBe('ab…');
     expect(wrap('数据库切换成功并且完成', 10)).toEqual(['数据库切换', '成功并且完', '成']);
   });
 
-  it('keep the columns of a table apart [F24]', () => {
+  it('keep table columns aligned', () => {
     const lines = table(
       ['NAME', 'MESSAGE'],
       [

@@ -24,8 +24,8 @@ describe('ages', () => {
   });
 });
 
-describe('time elapsed', () => {
-  it('is exact once ended and in whole seconds before', () => {
+describe('elapsed time', () => {
+  it('is exact after completion, and in whole seconds before', () => {
     expect(elapsed({ startTime: ago(10), completionTime: ago(7.5) }, NOW)).toBe('2.5s');
     expect(elapsed({ startTime: ago(7.7) }, NOW)).toBe('7s');
     expect(elapsed({}, NOW)).toBe('');

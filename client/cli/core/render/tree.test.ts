@@ -30,7 +30,7 @@ const tree: TreeNode[] = [
 ];
 
 describe('trees', () => {
-  it('show branches, signs, kinds, times and notes in columns', () => {
+  it('show branches, symbols, kinds, times and notes in columns', () => {
     expect(renderTree(tree, { style })).toEqual([
       '✖ drain                 3s',
       '└─ ✖ traffic',
@@ -40,13 +40,13 @@ describe('trees', () => {
     ]);
   });
 
-  it('cut notes to the width of the screen', () => {
+  it('truncate notes to the screen width', () => {
     const lines = renderTree(tree, { style, width: 44 });
     expect(Math.max(...lines.map((line) => line.length))).toBe(44);
     expect(lines[3]).toMatch(/JobFailed: the.*…$/);
   });
 
-  it('wrap notes below each other, or below the line where it is narrow', () => {
+  it('wrap notes in their column, or below the line on a narrow screen', () => {
     expect(renderTree(tree, { style, width: 62, wrapNotes: true }).slice(3, 5)).toEqual([
       '   └─ ✖ second  Job    12s  JobFailed: the job gave up at last',
       '– later',
@@ -58,12 +58,12 @@ describe('trees', () => {
     ]);
   });
 
-  it('do without Unicode', () => {
+  it('render without Unicode', () => {
     const ascii = createStyle({ color: false, unicode: false });
     expect(renderTree(tree, { style: ascii })[2]).toBe('   |- + first   HTTP  0.4s');
   });
 
-  it('keep control characters of labels out', () => {
+  it('strip control characters from labels', () => {
     expect(renderTree([leaf('a\u001b[2Jb')], { style })).toEqual(['ab']);
   });
 });

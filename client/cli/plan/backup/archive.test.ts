@@ -58,7 +58,7 @@ const opened = async () => {
 };
 
 describe('an archive', () => {
-  it('gives back what was written, sort by sort and in order', async () => {
+  it('returns the written objects by type and in order', async () => {
     const written = await write();
     expect(await all('drplans')).toEqual(objectsOf('plan', 30));
     expect(await all('drplanexecutions')).toEqual([...objectsOf('first', 40), ...objectsOf('second', 3)]);
@@ -72,7 +72,7 @@ describe('an archive', () => {
     expect(archive).toMatchObject({ bytes: bytes.length, sha256 });
   });
 
-  it('is a plain tar file that nobody else may read', async () => {
+  it('is a plain tar file that only its owner can read', async () => {
     await write();
     expect((await stat(file)).mode & 0o777).toBe(0o600);
     const names: string[] = [];
@@ -91,27 +91,27 @@ describe('an archive', () => {
     ]);
   });
 
-  it('is refused when it was cut, wherever', async () => {
+  it('is rejected when it is truncated at any point', async () => {
     const { bytes } = await write();
     for (const left of [0, 300, 512, 5000, bytes - 20_000, bytes - 1025]) {
       await write();
       await truncate(file, left);
-      await expect(openArchive(file), String(left)).rejects.toThrow(/was cut/);
+      await expect(openArchive(file), String(left)).rejects.toThrow(/is truncated/);
     }
   });
 
-  it('is refused when a byte of an object was altered, and says where', async () => {
+  it('is rejected when a byte of an object was modified, and the error names the entry', async () => {
     await write();
     const bytes = await readFile(file);
     const at = bytes.indexOf('first-7');
     bytes.write('w', at);
     await writeFile(file, bytes);
     await expect(openArchive(file)).rejects.toThrow(
-      /"drplanexecutions\/000001.ndjson" was altered: its SHA-256/,
+      /"drplanexecutions\/000001.ndjson" was modified: its SHA-256/,
     );
   });
 
-  it('is refused when it was altered after it was opened', async () => {
+  it('is rejected when it is modified after it was opened', async () => {
     await write();
     const archive = await openArchive(file);
     const bytes = await readFile(file);
@@ -125,10 +125,10 @@ describe('an archive', () => {
   });
 
   it.each([
-    ['holds more than its manifest names', ['drplans/000009.ndjson', 'manifest.json'], /does not name/],
-    ['goes on behind its manifest', ['manifest.json', 'drplans/000009.ndjson'], /something stands behind/],
-    ['has no manifest', ['drplans/000009.ndjson'], /no manifest.json/],
-  ])('is refused when it %s', async (_, names, message) => {
+['has an entry that its manifest does not list', ['drplans/000009.ndjson', 'manifest.json'], /is not listed in/],
+['continues after its manifest', ['manifest.json', 'drplans/000009.ndjson'], /has entries after/],
+    ['has no manifest', ['drplans/000009.ndjson'], /manifest.json, is missing/],
+  ])('is rejected when it %s', async (_, names, message) => {
     const tar = pack();
     const text = JSON.stringify({ format: 1, ...ABOUT, entries: [] });
     for (const name of names) tar.entry({ name }, name === 'manifest.json' ? text : '{}\n');
@@ -140,10 +140,10 @@ describe('an archive', () => {
   });
 
   it.each([
-    ['of a later format', JSON.stringify({ format: 2 }), /it has format 2, and this program reads up to 1/],
-    ['without JSON', 'yes', /not JSON/],
-    ['of another shape', JSON.stringify({ format: 1 }), /its manifest.json is not as it should be: drover/],
-  ])('is refused with a manifest %s', async (_, text, message) => {
+    ['of a later format', JSON.stringify({ format: 2 }), /it has format 2, but this version reads only up to format 1/],
+['that is not JSON', 'yes', /not valid JSON/],
+['with an invalid structure', JSON.stringify({ format: 1 }), /its manifest.json is invalid: drover/],
+  ])('is rejected with a manifest %s', async (_, text, message) => {
     const tar = pack();
     tar.entry({ name: 'manifest.json' }, text);
     tar.finalize();
@@ -152,7 +152,7 @@ describe('an archive', () => {
     await expect(openArchive(file)).rejects.toThrow(message);
   });
 
-  it('that cannot be written says so, and does not wait for ever', async () => {
+  it('reports a write error instead of hanging', async () => {
     const full = new Writable({
       write(_, __, done) {
         done(new Error('no space left on device'));

@@ -1,4 +1,4 @@
-/** In which order things are read, and made again: each finds what it needs, whatever comes in between. */
+/** The order in which objects are backed up and restored: each finds its dependencies, even after an interruption. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createWriteStream } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -43,7 +43,7 @@ const ran = (digit: number, phase: string) => ({
 const dr = (kind: string, metadata: object, more: object = {}): KubeObject =>
   ({ apiVersion: API_VERSION, kind, metadata, spec: {}, ...more }) as unknown as KubeObject;
 
-/** A cluster with a nested run, in which the inner execution comes first, as the API lists by name. */
+/** A cluster with a nested run. The inner execution comes first, because the API server lists by name. */
 const BEFORE: KubeObject[] = [
   dr('DRPolicy', { name: 'all', uid: uid(9) }),
   dr('DRPolicy', { name: 'going', uid: uid(0), deletionTimestamp: '2026-11-30T11:00:00Z' }),
@@ -86,7 +86,7 @@ const keyText = ({
   name: string;
 }): string => `${kind ?? ''} ${namespace}/${name}`;
 
-/** An API server that keeps objects and writes down what it is asked. */
+/** A fake API server that stores objects and records requests. */
 function cluster(objects: KubeObject[]) {
   const stored = new Map(
     objects.map((object) => [keyText({ ...object.metadata, kind: object.kind ?? '' }), object]),
@@ -166,7 +166,7 @@ async function restoreInto(
 }
 
 describe('a backup', () => {
-  it('reads executions before their plans, and what executions refer to after all', async () => {
+  it('reads executions before their plans, and the objects that executions refer to last', async () => {
     const { asked, seen } = await take();
     expect(asked).toEqual([
       'list DRPolicy',
@@ -185,7 +185,7 @@ describe('a backup', () => {
 });
 
 describe('a restore', () => {
-  it('makes snapshots, policies, workflows, plans, executions, prior state, and the history of plans, in this order', async () => {
+  it('creates snapshots, policies, workflows, plans, executions, prior state and plan history, in this order', async () => {
     const { file } = await take();
     const archive = await openArchive(file);
     const target = cluster([]);
@@ -220,7 +220,7 @@ describe('a restore', () => {
     await archive.close();
   });
 
-  it('that was cut anywhere is completed by the next, and changes nothing that is whole', async () => {
+  it('can be interrupted at any step, and the next one completes it without changing restored objects', async () => {
     const { file } = await take();
     const archive = await openArchive(file);
     const whole = cluster([]);

@@ -32,7 +32,7 @@ const ranAs = (uid: string) => ({
 });
 
 describe('a copy of an execution', () => {
-  it('says whose copy it is, and has neither finalizer nor status [S5.60]', () => {
+  it('records the original\'s UID, and has no finalizer or status [S5.60]', () => {
     expect(copyOf(execution({}, ranAs(OLD)), new Map())).toEqual({
       apiVersion: API_VERSION,
       kind: 'DRPlanExecution',
@@ -46,21 +46,21 @@ describe('a copy of an execution', () => {
     });
   });
 
-  it('waits for the copy of what owns it, and is owned by that', () => {
+  it('waits for the copy of its owner, and is owned by that copy', () => {
     const owner = { apiVersion: API_VERSION, kind: 'DRPlanExecution', name: 'outer' };
     const nested = execution({ uid: 'n', ownerReferences: [{ ...owner, uid: OLD }] });
     expect(copyOf(nested, new Map())).toBeUndefined();
     expect(copyOf(nested, uids)?.metadata.ownerReferences).toEqual([{ ...owner, uid: NEW }]);
   });
 
-  it('of a copy is a copy of what has run [S5.60]', () => {
+  it('keeps the UID of the execution that ran, even if it is a copy of a copy [S5.60]', () => {
     const again = execution({ uid: NEW, annotations: { [ANNOTATIONS.stamp]: OLD } }, ranAs(OLD));
     expect(stampOf(again)).toBe(OLD);
-    // A stamp that the recorded run does not bear out is anybody's claim.
+    // A stamp that the recorded run does not confirm is untrusted.
     expect(stampOf(execution({ annotations: { [ANNOTATIONS.stamp]: NEW } }, ranAs(OLD)))).toBe(OLD);
   });
 
-  it('gets the status of what has run, once', () => {
+  it('gets the status of the original run, only once', () => {
     expect(statusOf(execution())).toBeUndefined();
     expect(statusOf(execution({}, { phase: 'Pending' }))).toBeUndefined();
     expect(statusOf(execution({}, { phase: 'Failed', reason: 'PlanBusy' }))).toBeDefined();
@@ -72,8 +72,8 @@ describe('a copy of an execution', () => {
   });
 });
 
-describe('uids', () => {
-  it('of executions are replaced wherever a status names them, and no others', () => {
+describe('UIDs', () => {
+  it('are replaced in a status only if they belong to executions', () => {
     const status = {
       revertedBy: { name: 'r', uid: OLD },
       stageStatuses: [{ actions: [{ created: [{ uid: 'a configmap' }], planExecutionRef: { uid: OLD } }] }],
@@ -109,7 +109,7 @@ describe('the status of a restored plan', () => {
     ],
   } as DRPlanStatus;
 
-  it('has the history and is free: what ran is over', () => {
+  it('keeps the history, releases the lock and marks active runs as failed', () => {
     const current = { phase: 'Ready', observedGeneration: 1, conditions: [condition('Ready', 'False')] };
     expect(planStatusOf(current as DRPlanStatus, archived, { uids, takenAt })).toEqual({
       phase: 'Executed',
@@ -131,7 +131,7 @@ describe('the status of a restored plan', () => {
     });
   });
 
-  it('leaves the phase to the bridge where the plan is Invalid now, or was not executed', () => {
+  it('leaves the phase to the bridge if the plan is now Invalid or was not executed', () => {
     const invalid = { phase: 'Invalid' } as DRPlanStatus;
     expect(planStatusOf(invalid, archived, { uids, takenAt }).phase).toBe('Invalid');
     const ready = { ...archived, phase: 'Ready', conditions: [] } as DRPlanStatus;

@@ -20,7 +20,7 @@ const object = (kind: string, name: string, spec: Loose, more: Loose = {}): Loos
   spec,
   ...('status' in more && { status: more.status }),
 });
-/** As a cluster returns it, with what kubectl remembers of what was applied. */
+/** Builds an object as a cluster returns it, with kubectl's last-applied-configuration annotation. */
 const stored = (kind: string, name: string, spec: Loose, applied?: Loose, status?: Loose): Loose =>
   object(kind, name, spec, {
     metadata: {
@@ -80,14 +80,14 @@ const localization = (spec: Loose, operation = 'Create', more: Loose = {}): Loos
 describe('Jobs', () => {
   const at = 'spec.actions[0].timeout';
 
-  it('are waited for, so that a stored timeout may cut them short', () => {
+  it('are awaited, so a stored timeout can end them early', () => {
     expect(findings(stored('DRWorkflow', 'w', workflow([job({ timeout: '5m' })])))).toEqual([
       `differs JobTimeout ${at}`,
     ]);
     expect(findings(object('DRWorkflow', 'w', workflow([job()])))).toEqual([`differs JobTimeout ${at}`]);
   });
 
-  it('take the timeout that a person decided, or their own deadline', () => {
+  it('use the timeout that the user chose, or their own deadline', () => {
     const five = stored('DRWorkflow', 'w', workflow([job({ timeout: '5m' })]));
     expect(converted(five, { jobTimeout: '2h' })).toMatchObject({ spec: { actions: [{ timeout: '2h' }] } });
     const own = stored(
@@ -99,14 +99,14 @@ describe('Jobs', () => {
     expect(converted(own)).toMatchObject({ spec: { actions: [{ timeout: '3660s' }] } });
   });
 
-  it('keep a timeout that was written on purpose', () => {
+  it('keep an explicit timeout', () => {
     const written = object('DRWorkflow', 'w', workflow([job({ timeout: '5m' })]));
     expect(converted(written, { jobTimeout: '2h' })).toMatchObject({
       spec: { actions: [{ timeout: '5m' }] },
     });
   });
 
-  it('are run again by a policy that was not the stored one, and have their template filled in', () => {
+  it('are reported for a non-default retry policy and for placeholders in their template', () => {
     const retryPolicy = { limit: 1, interval: '5s', backoffMultiplier: '2.0' };
     const template = { spec: { template: { spec: { ...pod, nodeName: '$(planName)' } } } };
     const found = findings(
@@ -125,7 +125,7 @@ describe('stored defaults of Localizations', () => {
   const spec = workflow([localization({ overridePolicy: 'ApplyLater', priority: 500 })]);
   const path = 'spec.actions[0].localization.spec.overridePolicy';
 
-  it('go where kubectl remembers that nobody wrote them', () => {
+  it('are removed if the last applied configuration did not set them', () => {
     const one = stored('DRWorkflow', 'w', spec, workflow([localization({})]));
     expect(findings(one)).toEqual([`changed ApplyLater ${path}`]);
     const body = JSON.stringify(converted(one));
@@ -133,7 +133,7 @@ describe('stored defaults of Localizations', () => {
     expect(body).toContain('"priority":500');
   });
 
-  it('stay where somebody did, or nobody knows', () => {
+  it('are kept if they were set explicitly, or if that is unknown', () => {
     const meant = stored('DRWorkflow', 'w', spec, workflow([localization({ overridePolicy: 'ApplyLater' })]));
     for (const one of [meant, stored('DRWorkflow', 'w', spec), object('DRWorkflow', 'w', spec)]) {
       expect(findings(one)).toEqual([`differs ApplyLater ${path}`]);
@@ -141,18 +141,18 @@ describe('stored defaults of Localizations', () => {
     }
     const dropped = findings(stored('DRWorkflow', 'w', spec), { dropStoredDefaults: true });
     expect(dropped).toEqual([`changed ApplyLater ${path}`]);
-    // In a file they are the author's.
+    // In a file, the author set these values.
     expect(findings(object('DRWorkflow', 'w', spec), { dropStoredDefaults: true })).toEqual([
       `differs ApplyLater ${path}`,
     ]);
   });
 
-  it('are not taken from a record of other actions', () => {
+  it('are not inferred from a last applied configuration with different actions', () => {
     const other = workflow([{ ...localization({}), name: 'renamed' }]);
     expect(findings(stored('DRWorkflow', 'w', spec, other))).toEqual([`differs ApplyLater ${path}`]);
   });
 
-  it('of a patch would reset the target', () => {
+  it('are removed from a patch, where they would reset the target', () => {
     const rollback = { localization: { name: 'web', namespace: 'clusternet-a', operation: 'Delete' } };
     const patch = workflow([localization({ priority: 500 }, 'Patch', { rollback })]);
     expect(findings(stored('DRWorkflow', 'w', patch, workflow([localization({}, 'Patch')])))).toEqual([
@@ -162,7 +162,7 @@ describe('stored defaults of Localizations', () => {
     ]);
   });
 
-  it('are those of Globalizations too, which never had the faults of early releases', () => {
+  it('are also handled for Globalizations, which never had the bugs of early releases', () => {
     const globalization = (spec: Loose, operation: string): Loose => ({
       name: 'scale',
       type: 'Globalization',
@@ -177,8 +177,8 @@ describe('stored defaults of Localizations', () => {
   });
 });
 
-describe('Subscriptions per cluster', () => {
-  it('have other names here', () => {
+describe('per-cluster Subscriptions', () => {
+  it('have different names in Drover', () => {
     const action = {
       name: 'app',
       type: 'Subscription',
@@ -207,7 +207,7 @@ describe('HTTP actions', () => {
   });
   const of = (action: Loose): string[] => findings(object('DRWorkflow', 'w', workflow([action])));
 
-  it('are retried less, and as often as is written', () => {
+  it('are retried on fewer errors, and exactly as often as specified', () => {
     expect(of(http({ retryPolicy: { limit: 9 } }))).toEqual([
       'differs ClientErrorsNotRetried spec.actions[0].retryPolicy',
     ]);
@@ -217,7 +217,7 @@ describe('HTTP actions', () => {
     expect(of(http({ timeout: '2m' }))).toEqual(['note HttpTimeout spec.actions[0].timeout']);
   });
 
-  it('fill in names that stayed, and leave what others own', () => {
+  it('substitute previously ignored placeholders, and leave third-party templates unchanged', () => {
     const body = {
       http: { url: 'https://x.example/', method: 'POST', body: '{{ upper "a" }}' },
       rollback: { http: { url: 'https://x.example/' } },
@@ -231,15 +231,15 @@ describe('HTTP actions', () => {
   });
 });
 
-describe('what is not supported', () => {
-  it('is refused, by the same check as everywhere', () => {
+describe('unsupported input', () => {
+  it('is rejected by the standard validation', () => {
     const action = { name: 'x', type: 'NoSuchType' };
     expect(findings(object('DRWorkflow', 'w', workflow([action])))).toEqual([
       'blocked InvalidField spec.actions[0].type',
     ]);
   });
 
-  it('or never had an effect is told', () => {
+  it('is reported as a note if it never had an effect', () => {
     const action = {
       name: 'h',
       type: 'HTTP',
@@ -255,7 +255,7 @@ describe('plans', () => {
   const of = (spec: Loose, choices?: ImportChoices): string[] =>
     findings(object('DRPlan', 'p', spec), choices);
 
-  it('act as a ServiceAccount', () => {
+  it('run as a ServiceAccount', () => {
     expect(of(plan({ serviceAccountName: undefined }))).toEqual([
       'differs NoServiceAccount spec.serviceAccountName',
     ]);
@@ -265,7 +265,7 @@ describe('plans', () => {
     expect(given).toMatchObject({ spec: { serviceAccountName: 'runner' } });
   });
 
-  it('heed the policies of their stages', () => {
+  it('honor the failure policies of their stages', () => {
     const two = [
       { workflowRef: { name: 'w', namespace: 'shop' } },
       { workflowRef: { name: 'w', namespace: 'shop' } },
@@ -282,7 +282,7 @@ describe('plans', () => {
     ]);
   });
 
-  it('use defaults as values, and look for workflows beside them', () => {
+  it('use defaults as values, and look up workflows in their own namespace', () => {
     expect(of(plan({ globalParams: [{ name: 'x', default: '1' }] }))).toEqual([
       'differs DefaultCounts spec.globalParams[0].default',
     ]);
@@ -296,7 +296,7 @@ describe('plans', () => {
     ]);
   });
 
-  it('remember names, locks and that they were executed', () => {
+  it('are reported for reused execution names, held locks and the Executed phase', () => {
     const executionHistory = [
       { name: 'go', phase: 'Succeeded' },
       { name: 'go', phase: 'Failed' },
@@ -325,7 +325,7 @@ describe('plans', () => {
 describe('executions', () => {
   const documented = { planRef: { name: 'p', namespace: 'shop' }, operation: 'Execute' };
 
-  it('take the shape of the definitions', () => {
+  it('are converted to the structure of the CRD', () => {
     const one = object('DRPlanExecution', 'e', documented);
     expect(findings(one)).toEqual([
       'changed PlanRefShape spec.planRef',
@@ -348,7 +348,7 @@ describe('executions', () => {
     ['Canceled', ['note CancelSpelling status.phase', 'note Record status']],
     ['Succeeded', ['note Record status']],
     ['Running', ['differs Abandoned status.phase']],
-  ])('that are %s are never written again: creating one would start the plan [S1.3]', (phase, expected) => {
+  ])('that are %s are never written out, because creating one would start the plan [S1.3]', (phase, expected) => {
     const spec = { planRef: 'p', operationType: 'Execute' };
     for (const one of [
       stored('DRPlanExecution', 'e', spec, undefined, { phase }),
@@ -392,17 +392,17 @@ describe('writing', () => {
       spec: plan(),
     });
     await expect(writeConverted(folder, imported)).rejects.toThrow(
-      /is there already; nothing is overwritten/,
+      /already exists and was not overwritten/,
     );
   });
 
-  it('stays inside its folder whatever objects are called', async () => {
+  it('writes only inside its directory, whatever the object names', async () => {
     const { imported } = run([object('DRPlan', '../../out', plan())]);
     const [file] = await writeConverted(folder, imported);
     expect(file).toMatch(/shop\/drplan-out-[0-9a-f]+\.yaml$/);
   });
 
-  it('changes files in place, comments and other documents included', async () => {
+  it('rewrites files in place, and keeps comments and other documents', async () => {
     const file = join(folder, 'all.yaml');
     await writeFile(
       file,

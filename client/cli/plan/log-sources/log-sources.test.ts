@@ -13,7 +13,7 @@ import { statusEntries } from './status.js';
 const at = (second: number): string => `2026-01-01T10:00:0${second}Z`;
 
 describe('entries from status', () => {
-  it('tell starts and ends of everything, the inner inside the outer', () => {
+  it('report the start and end of every item, with inner items between those of outer ones', () => {
     const execution: DRPlanExecution = {
       metadata: { name: 'web-1', creationTimestamp: at(0) },
       spec: { planRef: 'web', operationType: 'Execute' },
@@ -66,7 +66,7 @@ describe('entries from status', () => {
 });
 
 describe('entries from Events', () => {
-  it('take the last time, the type as level, and the count', () => {
+  it('use the last timestamp, the type as the level, and the count', () => {
     const event = {
       type: 'Warning',
       reason: 'Paused',
@@ -81,7 +81,7 @@ describe('entries from Events', () => {
     expect(eventEntry({ metadata: {} }, 'web-1')).toEqual([]);
   });
 
-  it('are new when the count rises', () => {
+  it('are new when the count increases', () => {
     const [once] = eventEntry({ reason: 'R', lastTimestamp: at(1), metadata: {} }, 'x');
     const [twice] = eventEntry({ reason: 'R', count: 2, lastTimestamp: at(1), metadata: {} }, 'x');
     expect(entryKey(once!)).not.toBe(entryKey(twice!));
@@ -89,7 +89,7 @@ describe('entries from Events', () => {
 });
 
 describe('entries from log files', () => {
-  it('are the lines that hold a mark of the run', async () => {
+  it('are the lines that contain an identifier of the run', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'drover-logs-'));
     try {
       const line = (fields: object): string =>
@@ -114,7 +114,7 @@ describe('entries from log files', () => {
     }
   });
 
-  it('read levels as numbers and words, and the message of an error', () => {
+  it('accept numeric and named levels, and include the error message', () => {
     const line = JSON.stringify({
       level: 'error',
       time: at(1),
@@ -131,7 +131,7 @@ describe('entries from a history', () => {
   const event = (eventId: number, fields: object) => ({ eventId: eventId as never, eventTime, ...fields });
   const failure = { message: 'Activity task failed', cause: { message: 'POST http://x answered 503' } };
 
-  it('tell further attempts with the failure before, by the name of the action', () => {
+  it('report retries with the previous failure, under the action name', () => {
     const entries = createStory('s0/').read([
       event(5, {
         activityTaskScheduledEventAttributes: { activityType: { name: 'http' }, activityId: '5' },
@@ -146,7 +146,7 @@ describe('entries from a history', () => {
       }),
       event(7, { activityTaskFailedEventAttributes: { scheduledEventId: 5 as never, failure } }),
     ]);
-    // The description of a running activity gives the same attempt with another time.
+    // The description of a running activity reports the same attempt with a different time.
     expect(entryKey({ ...entries[0]!, time: at(9) })).toBe(entryKey(entries[0]!));
     expect(entries.map(({ level, subject, text }) => `${level} ${subject} ${text}`)).toEqual([
       "warn s0/http switch-dns attempt 3; previous failure: POST http://x answered 503",
@@ -154,7 +154,7 @@ describe('entries from a history', () => {
     ]);
   });
 
-  it('leave out first attempts, and tell signals with what they carry', () => {
+  it('omit first attempts, and report signals with their payloads', () => {
     const entries = createStory('').read([
       event(5, { activityTaskScheduledEventAttributes: { activityType: { name: 'http' } } }),
       event(6, { activityTaskStartedEventAttributes: { scheduledEventId: 5 as never, attempt: 1 } }),
