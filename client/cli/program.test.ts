@@ -6,14 +6,14 @@ function setUp(asKubectlPlugin = false) {
   return { ...line, run: (...args: string[]) => line.program.parseAsync(args, { from: 'user' }) };
 }
 
-describe('the command line', () => {
+describe('the CLI', () => {
   it('prints its version', async () => {
     const { run, written } = setUp();
     await expect(run('--version')).rejects.toMatchObject({ exitCode: 0 });
     expect(written.join('')).toBe('1.2.3\n');
   });
 
-  it('teaches every command by at least one example, under the name it was called by', async () => {
+  it('has at least one example for every command, under the name it was invoked by', async () => {
     const names = setUp(true).program.commands.map((command) => command.name());
     expect(names).toContain('run');
     for (const name of names) {
@@ -41,7 +41,7 @@ describe('the command line', () => {
     expect(written.join('')).toContain('2    with --watch: the run was Cancelled');
   });
 
-  it('suggests commands and options that were meant', async () => {
+  it('suggests corrections for misspelled commands and options', async () => {
     const { run, written } = setUp();
     await expect(run('descrbe', 'x')).rejects.toMatchObject({ code: 'commander.unknownCommand' });
     await expect(run('run', 'x', '--wach')).rejects.toMatchObject({ code: 'commander.unknownOption' });
@@ -49,11 +49,11 @@ describe('the command line', () => {
     expect(written.join('')).toContain('Did you mean --watch?');
   });
 
-  it('refuses a format, a mode and a kind that do not exist', async () => {
+  it('rejects an unknown format, mode or kind', async () => {
     await expect(setUp().run('get', '-o', 'xml')).rejects.toThrow(/json, yaml/);
     await expect(setUp().run('run', 'x', '--run-mode', 'Fast')).rejects.toThrow(/Planned, Emergency, Drill/);
     await expect(setUp().run('get', 'pods')).rejects.toThrow(
-      '"pods" is none of workflows, plans, executions, policies',
+      'unknown kind "pods"; expected one of workflows, plans, executions, policies',
     );
     await expect(setUp().run('cancel', 'plan/web')).rejects.toThrow('does not name an execution');
     await expect(setUp().run('cancel', 'web', '--terminate', '--force')).rejects.toThrow(
@@ -61,7 +61,7 @@ describe('the command line', () => {
     );
   });
 
-  it('gives a command its context wherever the options stand', async () => {
+  it('passes global options to a command, wherever they appear', async () => {
     const { run, codes, out } = setUp();
     await run('--data-dir', '/nonexistent/one', 'status', '-o', 'json');
     await run('status', '--data-dir', '/nonexistent/two', '-o', 'json');

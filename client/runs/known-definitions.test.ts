@@ -18,7 +18,7 @@ const workflow: DRWorkflow = {
 };
 const things = new Map<string, Shape>([['Thing', { type: 'map', fields: new Map() }]]);
 
-it('[F7] says what is known in time; what is late or refused says nothing', async () => {
+it('validates against the CRDs that load in time, and skips those that are slow or forbidden', async () => {
   const of = (apiVersion: string): Promise<Map<string, Shape>> => {
     if (apiVersion === 'known/v1') return Promise.resolve(things);
     if (apiVersion === 'slow/v1') return new Promise(() => undefined);

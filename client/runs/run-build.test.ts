@@ -7,7 +7,7 @@ const of = (versioningInfo: object | null, more: object = {}) =>
     workflowExecutionInfo: { versioningInfo, ...more },
   });
 
-it('is the one that the workflow is pinned or was moved to, or that has carried it on', () => {
+it('returns the build that the workflow is pinned to, was moved to, or last ran on', () => {
   expect(of({ behavior: 1, deploymentVersion: version })).toEqual({ ...version, isPinned: true });
   expect(of({ behavior: 0, deploymentVersion: version })).toEqual({ ...version, isPinned: false });
   const two = { deploymentName: 'd', buildId: 'two' };
@@ -20,7 +20,7 @@ it('is the one that the workflow is pinned or was moved to, or that has carried 
   expect(of({ behavior: 1, deploymentVersion: version, versioningOverride: free })?.isPinned).toBe(false);
   const unpinned = { mostRecentWorkerVersionStamp: { buildId: 'one' }, workerDeploymentName: 'd' };
   expect(of(null, unpinned)).toEqual({ ...version, isPinned: false });
-  // A release that named no build.
+  // A release that set no build ID.
   expect(of(null, { mostRecentWorkerVersionStamp: { buildId: '@temporalio/worker@1' } })).toBeUndefined();
   expect(of(null)).toBeUndefined();
   expect(of({ behavior: 0 })).toBeUndefined();

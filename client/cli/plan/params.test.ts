@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { parseParams } from './params.js';
 
-describe('parameters of the command line', () => {
-  it('splits at the first equals sign and keeps values as text', () => {
+describe('command-line parameters', () => {
+  it('splits at the first equals sign and keeps values as strings', () => {
     expect(parseParams(['url=http://x/?a=b', 'empty=', 'n=3'])).toEqual([
       { name: 'url', value: 'http://x/?a=b' },
       { name: 'empty', value: '' },
@@ -10,11 +10,11 @@ describe('parameters of the command line', () => {
     ]);
   });
 
-  it.each(['plain', '=value'])('refuses %s and says how to write it', (text) => {
-    expect(() => parseParams([text])).toThrow(/is not name=value/);
+  it.each(['plain', '=value'])('rejects %s and shows the expected form', (text) => {
+    expect(() => parseParams([text])).toThrow(/is not in the form name=value/);
   });
 
-  it('refuses a name given twice', () => {
+  it('rejects a duplicate name', () => {
     expect(() => parseParams(['a=1', 'a=2'])).toThrow("parameter \"a\" is specified twice");
   });
 });

@@ -43,7 +43,7 @@ const running = (actions: ActionStatus[]): DRPlanExecution =>
   });
 
 describe('transitions', () => {
-  it('tell from nothing all that has happened, from the outside in', () => {
+  it('report everything so far when there is no previous state, outermost first', () => {
     const now = running([
       { name: 'a', phase: 'Running', startTime: at(0) },
       { name: 'b', phase: 'Pending' },
@@ -56,7 +56,7 @@ describe('transitions', () => {
     ]);
   });
 
-  it('tell the end of the inner before the outer, with durations and reasons', () => {
+  it('report the end of inner items before outer ones, with durations and reasons', () => {
     const before = running([{ name: 'a', phase: 'Running', startTime: at(0) }]);
     const after = execution({
       phase: 'Failed',
@@ -90,12 +90,12 @@ describe('transitions', () => {
     ]);
   });
 
-  it('are none between equal states', () => {
+  it('are empty between equal states', () => {
     const state = running([{ name: 'a', phase: 'Running', startTime: at(0), message: 'waiting' }]);
     expect(transitionsBetween(state, structuredClone(state), SEEN)).toEqual([]);
   });
 
-  it('tell retries and new messages of a running action', () => {
+  it('report retries and new messages of a running action', () => {
     const first = running([{ name: 'a', phase: 'Running', startTime: at(0) }]);
     const retried = running([
       { name: 'a', phase: 'Running', startTime: at(0), retryCount: 1, message: 'refused' },
@@ -111,13 +111,13 @@ describe('transitions', () => {
     ]);
   });
 
-  it('tell a retry by a person as a new start', () => {
+  it('report a manual retry as a new start', () => {
     const failed = running([{ name: 'a', phase: 'Failed', startTime: at(0), completionTime: at(1) }]);
     const again = running([{ name: 'a', phase: 'Running', startTime: at(2) }]);
     expect(short(transitionsBetween(failed, again, SEEN))).toEqual(['drain/traffic/a Running']);
   });
 
-  it('are in the order of time where stages run at once', () => {
+  it('are ordered by time when stages run concurrently', () => {
     const two = (phases: [string, string]): DRPlanExecution =>
       execution({
         phase: 'Running',
@@ -132,7 +132,7 @@ describe('transitions', () => {
     ).toEqual(['two Succeeded 4s', 'one Succeeded 8s']);
   });
 
-  it('leave out what is skipped inside a skipped stage', () => {
+  it('omit skipped items inside a skipped stage', () => {
     const before = execution({
       phase: 'Running',
       stageStatuses: [stage('Pending', [{ name: 'a', phase: 'Pending' }])],
@@ -144,7 +144,7 @@ describe('transitions', () => {
     expect(short(transitionsBetween(before, after, SEEN))).toEqual(['drain Skipped PlanStopped']);
   });
 
-  it('tell two uses of one workflow apart', () => {
+  it('distinguish two uses of the same workflow', () => {
     const workflow = { workflowRef: { name: 'w' }, phase: 'Running', startTime: at(1) };
     const now = execution({
       phase: 'Running',
@@ -161,7 +161,7 @@ describe('transitions', () => {
     ]);
   });
 
-  it('tell trouble of the run, and when it is over, but not what the phase says', () => {
+  it('report problem conditions and their resolution, but not conditions that repeat the phase', () => {
     const condition = (type: string, status: 'True' | 'False', reason: string) => ({
       type,
       status,
@@ -183,7 +183,7 @@ describe('transitions', () => {
     expect(short(transitionsBetween(stuck, ended, SEEN))).toEqual(['Progressing True Running']);
   });
 
-  it('take the time they are seen where the status has none', () => {
+  it('use the observation time if the status has no timestamp', () => {
     const after = execution({ phase: 'Running', stageStatuses: [{ name: 's', phase: 'Skipped' }] });
     const [last] = transitionsBetween(execution({ phase: 'Running' }), after, SEEN);
     expect(last).toEqual({ time: SEEN, level: 'stage', path: 's', phase: 'Skipped', note: '' });

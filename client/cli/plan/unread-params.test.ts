@@ -30,15 +30,15 @@ const warnings = (...names: string[]): string[] =>
     [workflow],
   );
 
-describe('parameters that nothing reads', () => {
-  it('are not those that are declared or read [F24]', () => {
+describe('unused parameters', () => {
+  it('exclude those that are declared or referenced', () => {
     expect(warnings('region', 'go', 'target', 'site-b', 'drain')).toEqual([]);
   });
 
-  it('are named, with the one that may be meant, beginnings of others too [F24] [S2.5]', () => {
+  it('are reported with a suggestion, even if they are a prefix of another name [S2.5]', () => {
     expect(warnings('targe')).toEqual(["parameter \"targe\" is not used; did you mean \"target\"?"]);
     expect(warnings('regoin')).toEqual(["parameter \"regoin\" is not used; did you mean \"region\"?"]);
-    expect(warnings('site')[0]).toMatch(/^nothing reads parameter "site"/);
+    expect(warnings('site')[0]).toMatch(/^parameter "site" is not used/);
     expect(warnings('zzzzzz')).toEqual(["parameter \"zzzzzz\" is not used"]);
   });
 });

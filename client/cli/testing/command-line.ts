@@ -1,22 +1,21 @@
-/** The command line as a test runs it: in memory, without colours and without a person. */
+/** The CLI for tests: in memory, non-interactive and without colors. */
 import type { Command } from 'commander';
 import { buildProgram } from '../program.js';
 import type { ProgramParts } from '../program.js';
 import { createStyle } from '../core/render/style.js';
 import type { Terminal } from '../core/terminal.js';
 
-/** A command line, with all that it writes. */
+/** A CLI and its captured output. */
 export interface CommandLine {
   program: Command;
-  /** Lines of standard output and of standard error. */
+  /** Lines of standard output (`out`) and standard error (`notes`). */
   out: string[];
   notes: string[];
-  /** What the parser of arguments itself writes, such as help. */
+  /** Output of the argument parser itself, such as help. */
   written: string[];
   codes: number[];
 }
 
-/** Builds one. */
 export function commandLine(
   parts: Pick<ProgramParts, 'perform'> & { version?: string; asKubectlPlugin?: boolean } = {},
 ): CommandLine {

@@ -64,13 +64,13 @@ function check(...texts: string[]): { problems: LocatedProblem[]; brief: string[
   };
 }
 
-describe('objects of files', () => {
-  it('are checked together, in whatever files they stand', () => {
+describe('objects in files', () => {
+  it('are validated together, across files', () => {
     expect(check(`${WORKFLOW}---\n${PLAN}---\n${EXECUTION}`).brief).toEqual([]);
     expect(check(EXECUTION, PLAN, WORKFLOW).brief).toEqual([]);
   });
 
-  it('are opened in Lists, as kubectl get writes them', () => {
+  it('are extracted from Lists, as kubectl get writes them', () => {
     const list = {
       apiVersion: 'v1',
       kind: 'List',
@@ -83,17 +83,17 @@ describe('objects of files', () => {
     expect(first).toMatchObject({ path: 'spec.stages', line: 11, reason: 'InvalidField' });
   });
 
-  it('tell where a missing plan, workflow or value would stand', () => {
+  it('report a missing plan, workflow or value at the relevant location', () => {
     expect(check(PLAN).brief).toEqual(['f0:10:11 warning WorkflowNotFound']);
     expect(check(EXECUTION).brief).toEqual(['f0:5:3 warning PlanNotFound']);
-    // The execution gives no value: the parameter is where the workflow declares it.
+    // If the execution sets no value, the problem is reported where the workflow declares the parameter.
     const required = WORKFLOW.replace('default: a', 'required: true');
     expect(check(EXECUTION, PLAN, required).brief).toEqual(['f2:6:7 warning MissingParameter']);
     const bare = EXECUTION.replace(/ {2}params[^]*$/, '');
     expect(check(bare, PLAN, required).brief).toContain('f2:6:7 error MissingParameter');
   });
 
-  it('tell problems of a workflow where it is written, and its plan where it uses it', () => {
+  it('report a workflow\'s problems at its definition, and at the reference in its plan', () => {
     const { brief } = check(PLAN, WORKFLOW.replace('type: HTTP', 'type: Http'));
     expect(brief).toContain('f1:10:7 error InvalidField');
     expect(brief).toContain('f0:10:11 error WorkflowInvalid');
@@ -119,7 +119,7 @@ spec:
 `;
   const DEPLOYMENT = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: shop}, spec: {replicas: 1, selector: {}}}\n`;
 
-  it('warn of a JSON patch whose path is not in the object that is in the files too', () => {
+  it('warn about a JSON patch whose path is missing from a target object in the files', () => {
     const { problems } = check(LOCALIZE, DEPLOYMENT);
     expect(problems).toMatchObject([
       { reason: 'PatchPathNotFound', severity: 'warning', file: 'f0', line: 17 },
@@ -131,12 +131,12 @@ spec:
     expect(check(LOCALIZE.replace('default: replica', 'default: selector'), DEPLOYMENT).brief).toEqual([]);
   });
 
-  it('judge such a patch by the Manifest of Clusternet, other overrides, and the values of plan and execution', () => {
+  it('check a JSON patch against the Clusternet Manifest, other overrides, and plan and execution parameters', () => {
     const manifest = `apiVersion: apps.clusternet.io/v1alpha1
 kind: Manifest
 metadata: {name: web, namespace: clusternet-reserved}
 template: ${DEPLOYMENT}`;
-    expect(check(LOCALIZE, manifest).problems[0]?.message).toContain('Deployment in its Manifest of f1');
+    expect(check(LOCALIZE, manifest).problems[0]?.message).toContain('Deployment in its Manifest in f1');
     const other = `apiVersion: apps.clusternet.io/v1alpha1
 kind: Globalization
 metadata: {name: all}
@@ -147,7 +147,7 @@ spec:
     expect(check(LOCALIZE, manifest, other).brief).toEqual([]);
     const given = PLAN.replace('spec:\n', 'spec:\n  globalParams: [{name: site, value: selector}]\n');
     expect(check(LOCALIZE, given, DEPLOYMENT).brief).toEqual([]);
-    // Told once for the plan, and once more for the execution that gives another value.
+    // Reported once for the plan, and again for an execution that sets a different value.
     expect(check(LOCALIZE, given, DEPLOYMENT, EXECUTION.replace('value: b', 'value: none')).brief).toEqual([
       'f0:17:13 warning PatchPathNotFound',
     ]);
@@ -156,7 +156,7 @@ spec:
     ]);
   });
 
-  it('name the line inside a manifest', () => {
+  it('report the line inside an embedded manifest', () => {
     const action = `  actions:
     - name: apply
       type: KubernetesResource
@@ -177,7 +177,7 @@ spec:
     });
   });
 
-  it('have one version, a name, and stand once', () => {
+  it('must have a supported version and a valid name, and be unique', () => {
     expect(check(PLAN.replace('v1alpha1', 'v1'), WORKFLOW).brief).toEqual(['f0:1:1 error InvalidField']);
     expect(check(PLAN.replace('  name: p\n', '  labels: {}\n'), WORKFLOW).brief).toEqual([
       'f0:3:1 error InvalidField',
@@ -186,7 +186,7 @@ spec:
     expect(check(PLAN.replace('name: p', 'name: P_1'), WORKFLOW).brief).toEqual(['f0:4:3 error InvalidName']);
   });
 
-  it('have fields that are misspelt', () => {
+  it('get a warning for misspelled fields', () => {
     const { brief, problems } = check(
       PLAN.replace('    - name: one', '    - name: one\n      paralel: true'),
       WORKFLOW,
@@ -195,13 +195,13 @@ spec:
     expect(problems[0]?.message).toContain('did you mean parallel?');
   });
 
-  it('warn where the installation decides whom a plan acts as', () => {
+  it('get a warning if the installation decides which identity a plan runs as', () => {
     expect(check(PLAN.replace('  serviceAccountName: dr\n', ''), WORKFLOW).brief).toEqual([
       'f0:5:1 warning NoServiceAccount',
     ]);
   });
 
-  it('of other kinds are left out', () => {
+  it('are ignored if they are of other kinds', () => {
     const files = [
       parseManifests({ file: 'f', text: `kind: ConfigMap\n---\nkind: ConfigMap\n---\n${PLAN}` }),
     ];
@@ -210,7 +210,7 @@ spec:
     expect([...others]).toEqual([['ConfigMap', 2]]);
   });
 
-  it('that are policies are checked like the others, and have no namespace', () => {
+  it('include policies, which are validated too and have no namespace', () => {
     const text = [
       'apiVersion: dr.bkbcs.tencent.com/v1alpha1',
       'kind: DRPolicy',
@@ -230,7 +230,7 @@ spec:
     ]);
   });
 
-  it('say what a name with a pattern must look like', () => {
+  it('report the expected form of a name pattern', () => {
     const text = JSON.stringify({
       apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
       kind: 'DRPolicy',
@@ -243,7 +243,7 @@ spec:
     ]);
   });
 
-  it('of this group that no kind of it has are faults, with the kind that was meant', () => {
+  it('are rejected, with a suggestion, if their kind does not exist in this API group', () => {
     const text = 'apiVersion: dr.bkbcs.tencent.com/v1alpha1\nkind: DRWorkFlow\nmetadata: { name: a }\n';
     const { objects, others, faults } = pickObjects(parseManifests({ file: 'f', text }).objects, 'dr');
     expect([objects.length, others.size]).toEqual([0, 0]);
@@ -271,14 +271,14 @@ describe('hostile files', () => {
     .join('\n');
 
   it.each<[string, string, string]>([
-    ['an alias bomb', aliasBomb, 'write out what they stand for'],
+    ['an alias bomb', aliasBomb, 'replace them with their values'],
     [
       'many aliases',
       `a: &a 1\n${'b: *a\n'.repeat(1)}c: [${Array(30_000).fill('*a').join(',')}]`,
       'more than 100 aliases',
     ],
     ['an alias without an anchor', 'a: *b', 'b'],
-    ['a key that stands twice', 'kind: DRPlan\nspec: 1\nkind: x', 'key "kind" stands twice'],
+['a duplicate key', 'kind: DRPlan\nspec: 1\nkind: x', 'duplicate key "kind"'],
     ['a NUL', 'kind: "a\0"', 'control character \\x00'],
     ['open brackets', '['.repeat(200_000), 'nested more than 500'],
     ['deep lists', '- '.repeat(200_000), 'nested more than 500'],
@@ -287,15 +287,15 @@ describe('hostile files', () => {
       Array.from({ length: 2500 }, (_, at) => `${' '.repeat(at)}a:`).join('\n'),
       'nested too deeply',
     ],
-    ['more levels than an object has', `a: ${nested('[', ']', 300)}`, 'nested more than 100 levels'],
+    ['more levels than an object may have', `a: ${nested('[', ']', 300)}`, 'nested more than 100 levels'],
     [
-      'levels made of aliases',
+      'nesting through aliases',
       `a0: &a0 [${nested('[', ']', 40)}]\na1: &a1 ${'['.repeat(40)}*a0${']'.repeat(40)}\na2: ${'['.repeat(40)}*a1${']'.repeat(40)}`,
       'nested more than 100 levels',
     ],
-    ['a text that never ends', `a: "${'x'.repeat(100_000)}`, 'quote'],
-    ['a list', '- a', 'is no object'],
-    ['a number that JSON cannot hold', 'a: 123456789012345678901234567890', 'cannot be kept exactly'],
+    ['an unterminated string', `a: "${'x'.repeat(100_000)}`, 'quote'],
+    ['a list', '- a', 'is not an object'],
+['a number that JSON cannot represent', 'a: 123456789012345678901234567890', 'cannot be represented exactly'],
   ])('%s [S6.17]', (_, text, message) => {
     const started = performance.now();
     const { faults } = check(text);
@@ -304,31 +304,31 @@ describe('hostile files', () => {
     expect(performance.now() - started).toBeLessThan(20_000);
   });
 
-  it('that are deep but readable are refused by the check, at their place', () => {
+  it('that are deeply nested but parseable fail validation at the right location', () => {
     const text = PLAN.replace('serviceAccountName: dr', `description: ${nested('[', ']', 80)}`);
     expect(check(text, WORKFLOW).brief).toContain('f0:5:1 error TooComplex');
   });
 
-  it('with names of 10,000 characters are refused in short messages', () => {
+  it('with names of 10,000 characters are rejected with short messages', () => {
     const name = 'n'.repeat(10_000);
     const { problems } = check(PLAN.replace('name: p', `name: ${name}`).replace('name: w', `name: ${name}`));
     expect(problems.map(({ reason }) => reason)).toEqual(['InvalidName', 'InvalidField']);
     for (const { message } of problems) expect(message.length).toBeLessThan(400);
   });
 
-  it('keep their lines with CRLF, and their values with emoji', () => {
+  it('keep their line numbers with CRLF, and their values with emoji', () => {
     const text = PLAN.replace('name: one', 'name: 🚀\n      when: "1"').replaceAll('\n', '\r\n');
     expect(check(text, WORKFLOW).brief).toEqual(['f0:9:7 error InvalidWhen']);
   });
 
-  it('may not refer to themselves', () => {
+  it('may not contain recursive aliases', () => {
     const text = PLAN.replace('  stages:', '  stages: &s\n    - *s\n  old:');
     expect(check(text).faults).toEqual([
-      'f0:8:7 alias *s stands inside what &s names, which would have no end; write out what is meant',
+      'f0:8:7 alias *s is inside its own anchor &s and would expand forever; replace it with the value',
     ]);
   });
 
-  it('with one broken document are read further', () => {
+  it('are still parsed after an invalid document', () => {
     const { faults, brief } = check(`a: b: c\n---\n${PLAN}`);
     expect(faults).toHaveLength(1);
     expect(brief).toEqual(['f0:12:11 warning WorkflowNotFound']);
@@ -341,9 +341,9 @@ describe('sources', () => {
     folder = await mkdtemp(join(tmpdir(), 'drover-manifests-'));
   });
   afterEach(() => rm(folder, { recursive: true }));
-  const noStdin = (): Promise<Uint8Array> => Promise.reject(new Error('nobody reads standard input'));
+  const noStdin = (): Promise<Uint8Array> => Promise.reject(new Error('standard input must not be read'));
 
-  it('are files, folders and standard input, each once', async () => {
+  it('can be files, directories and standard input, and each is read once', async () => {
     await writeFile(join(folder, 'b.yaml'), PLAN);
     await writeFile(join(folder, 'a.json'), '{}');
     await writeFile(join(folder, 'notes.txt'), 'x');
@@ -352,7 +352,7 @@ describe('sources', () => {
     expect(texts.map(({ file }) => file)).toEqual([join(folder, 'a.json'), join(folder, 'b.yaml'), 'stdin']);
   });
 
-  it('that are no text are told, not read', async () => {
+  it('are reported and skipped if they are not UTF-8 text', async () => {
     await writeFile(
       join(folder, 'bom.yaml'),
       Buffer.concat([Buffer.from([0xef, 0xbb, 0xbf]), Buffer.from(PLAN)]),
@@ -367,17 +367,17 @@ describe('sources', () => {
     ]);
   });
 
-  it('that are not there are named', async () => {
+  it('are named in the error if they do not exist', async () => {
     await expect(readSources([join(folder, 'no.yaml')], noStdin)).rejects.toThrow(/no\.yaml does not exist/);
-    await expect(readSources([folder], noStdin)).rejects.toThrow(/has no \.yaml/);
+    await expect(readSources([folder], noStdin)).rejects.toThrow(/contains no \.yaml/);
   });
 
-  it('are bounded on standard input', async () => {
+  it('have a size limit on standard input', async () => {
     async function* endless(): AsyncGenerator<Buffer> {
       for (;;) yield await Promise.resolve(Buffer.alloc(1024 * 1024, 0x20));
     }
     const { faults } = await readSources(['-'], () => readStdin(endless()));
-    expect(faults[0]?.message).toContain('MiB are read');
+    expect(faults[0]?.message).toContain('MiB, but the limit is');
   });
 });
 
@@ -389,7 +389,7 @@ describe('field paths', () => {
   ])('%s', (path, segments) => expect(segmentsOf(path)).toEqual(segments));
 });
 
-describe('a template of a chart', () => {
+describe('a Helm chart template', () => {
   const template = `{{- if .Values.enabled }}
 apiVersion: v1
 kind: ConfigMap
@@ -404,17 +404,17 @@ data:
 {{- end }}
 `;
 
-  it('is told as what it is, once, and what to do [F24]', () => {
+  it('is reported once as a template, with the fix', () => {
     expect(check(template)).toEqual({
       problems: [],
       brief: [],
       faults: [
-        'f0:1:1 is a template of a chart, not YAML; render it first: helm template CHART | drover validate -',
+        'f0:1:1 is a Helm chart template, not YAML; render it first: helm template CHART | drover validate -',
       ],
     });
   });
 
-  it('is no plan that holds such text as a value, nor one with another fault [F24]', () => {
+  it('is not confused with an object that has template text in a value, even if it has another error', () => {
     const held = WORKFLOW.replace('{{ .params.site }}', '?q={{`{{ .Values.x }}`}}');
     expect(check(held).faults).toEqual([]);
     const [fault] = check(`${held}  : :\n- broken`).faults;
@@ -422,7 +422,7 @@ data:
   });
 });
 
-describe('kinds without rules of their own', () => {
+describe('kinds without custom validation rules', () => {
   const lamp: KindDescriptor = {
     group: 'toy.drover.dev',
     version: 'v1',
@@ -464,10 +464,10 @@ describe('kinds without rules of their own', () => {
       .map(({ severity, reason, path, message }) => `${severity} ${reason} ${path}: ${message}`);
   };
 
-  it('are checked by the schemas of their descriptors', () => {
+  it('are validated against the schemas of their descriptors', () => {
     expect(found(text({ colour: 'red', watts: 5, bulbs: [{ socket: 'E27' }] }))).toEqual([]);
     expect(found(text({ colour: 'blue', watts: '5', label: 'A', bulbs: [{ sockett: 'E27' }] }))).toEqual([
-      'error InvalidField spec.colour: is "blue"; allowed are red, green',
+      'error InvalidField spec.colour: is "blue"; must be one of red, green',
       'error InvalidField spec.watts: is "5"; must be a number',
       'error InvalidField spec.label: is "A"; must match /^[a-z]+$/',
       "error InvalidField spec.bulbs[0].socket: is missing; must be a string",
@@ -479,9 +479,9 @@ describe('kinds without rules of their own', () => {
     expect(found(text([]))).toEqual(['error InvalidField spec: is a list of 0; must be an object']);
   });
 
-  it('have a version, a name, and stand once, in the namespace of the command', () => {
+  it('must have a supported version and be unique, and default to the command\'s namespace', () => {
     expect(found(text({ colour: 'red' }, { apiVersion: 'toy.drover.dev/v2' }))).toEqual([
-      'error InvalidField apiVersion: is "toy.drover.dev/v2"; a Lamp has toy.drover.dev/v1',
+      'error InvalidField apiVersion: is "toy.drover.dev/v2"; a Lamp must have toy.drover.dev/v1',
     ]);
     const twice = `${text({ colour: 'red' })}\n---\n${text({ colour: 'green' })}`;
     expect(found(twice)).toEqual([expect.stringContaining('error DuplicateObject metadata.name')]);
@@ -489,7 +489,7 @@ describe('kinds without rules of their own', () => {
     expect(objects.map(({ namespace }) => namespace)).toEqual(['dr', 'dr']);
   });
 
-  it('are told apart by their groups', () => {
+  it('are distinguished by their API groups', () => {
     const ofGroup = (apiVersion: string, kind: string) =>
       pickObjects(
         parseManifests({ file: 'f', text: JSON.stringify({ apiVersion, kind }) }).objects,

@@ -67,14 +67,14 @@ function failed(effect: 'None' | 'Unknown'): DRPlanExecution {
 
 const count = (lines: readonly string[]): number => lines.join('\n').split(WHY).length - 1;
 
-describe('the message of a failure', () => {
-  it('stands in a description where the run and where the action is told, and nowhere else [F24]', () => {
+describe('a failure message', () => {
+  it('appears in a description only for the run and for the action', () => {
     const lines = describeExecution(failed('Unknown'), { style, now: 0, width: undefined });
     expect(count(lines)).toBe(2);
     expect(lines).toContain('  Progressing=False StageFailed');
   });
 
-  it('is told once in what a watch prints, and once at its end [F24]', () => {
+  it('appears once in the watch output, and once in its summary', () => {
     const notes = transitionsBetween(undefined, failed('Unknown'), '2026-01-01T00:01:00Z').map(
       ({ note = '' }) => note,
     );
@@ -86,16 +86,16 @@ describe('the message of a failure', () => {
   });
 });
 
-describe('what to do next', () => {
+describe('the suggested next step', () => {
   const next = (effect: 'None' | 'Unknown'): string =>
     outcomeLines(failed(effect), { style, now: 0, say: (command) => command }).join('\n');
 
-  it('is a revert where something may have been done [F24]', () => {
-    expect(next('Unknown')).toContain('undo it: revert run-1');
-    expect(next('None')).not.toContain('undo it');
+  it('is a revert if an action may have had an effect', () => {
+    expect(next('Unknown')).toContain('to revert: revert run-1');
+    expect(next('None')).not.toContain('to revert:');
   });
 
-  it('is to go on with a revert that has failed, unless there was nothing to undo', () => {
+  it('is to resume a failed revert, unless there was nothing to undo', () => {
     const after = (reason: string): string => {
       const run = failed('None');
       const conditions = [
@@ -108,6 +108,6 @@ describe('what to do next', () => {
       ).join('\n');
     };
     expect(after('StageFailed')).toContain("to resume the revert after fixing the cause: revert run-0");
-    expect(after('NothingToUndo')).not.toContain('go on undoing');
+    expect(after('NothingToUndo')).not.toContain('to resume the revert');
   });
 });

@@ -32,7 +32,7 @@ describe('the last execution of a plan', () => {
     ...(completionTime !== undefined && { completionTime }),
   });
 
-  it('is shown however it ended [F24]', () => {
+  it('is shown whatever its result', () => {
     const status: DRPlanStatus = {
       phase: 'Ready',
       lastExecutionRef: 'good',
@@ -49,7 +49,7 @@ describe('the last execution of a plan', () => {
     );
   });
 
-  it('is the last that succeeded where there is no history', () => {
+  it('is the last successful one if there is no history', () => {
     const status = { lastExecutionRef: 'good', lastExecutionTime: '2026-01-01T00:00:00Z' };
     expect(cellsOf(status)).toMatchObject({ 'LAST EXECUTION': 'good', RESULT: 'Succeeded', ENDED: '60m' });
     expect(described(status)).not.toContain('Last success');
@@ -57,14 +57,14 @@ describe('the last execution of a plan', () => {
   });
 });
 
-it('what happens on a failure is called as the fields are [F24]', () => {
+it('labels the failure settings with their field names', () => {
   const text = described({});
   expect(text).toMatch(/^Failure policy: +Stop$/m);
   expect(text).toMatch(/^On failure: +Pause$/m);
   expect(text).toContain('failure policy Continue');
 });
 
-it('no password of a URL that is stored already is shown [F15]', () => {
+it('hides the password in a stored URL', () => {
   const of = (url: string): DRWorkflow => ({
     metadata: { name: 'w', namespace: 'n' },
     spec: { actions: [{ name: 'a', type: 'HTTP', http: { url } }] },

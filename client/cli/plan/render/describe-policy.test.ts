@@ -4,7 +4,7 @@ import { describePolicy } from './describe-policy.js';
 
 const style = createStyle({ color: false, unicode: false });
 
-it('says for whom a policy is, and what it lets plans do', () => {
+it('describes which namespaces a policy applies to, and what it allows', () => {
   const lines = describePolicy(
     {
       apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
@@ -24,5 +24,5 @@ it('says for whom a policy is, and what it lets plans do', () => {
   expect(lines).toContain("Accounts: any that the author and the requester may use");
   expect(lines).toContain('Hosts: gslb.example.com');
   expect(lines).toContain('Allows: RBAC');
-  expect(lines).toContain('Patch with ConfigMap, Deployment of core, apps');
+  expect(lines).toContain('Patch on ConfigMap, Deployment of core, apps');
 });

@@ -34,7 +34,7 @@ describe('the tree of a run', () => {
     ]);
   });
 
-  it('has the clusters of an action per cluster', () => {
+  it('lists the clusters of a per-cluster action', () => {
     const one = stage('roll', 'Running', 1);
     const action = one.workflowExecutions?.[0]?.actionStatuses?.[0];
     Object.assign(action ?? {}, {
@@ -50,7 +50,7 @@ describe('the tree of a run', () => {
     ]);
   });
 
-  it('tells reasons of failures and skips, messages, and retries', () => {
+  it('shows failure and skip reasons, messages and retries', () => {
     expect(noteOf({ phase: 'Failed', reason: 'Timeout', message: 'after 5m', retryCount: 1 })).toBe(
       'Timeout: after 5m (1 retry)',
     );
@@ -61,7 +61,7 @@ describe('the tree of a run', () => {
   });
 });
 
-describe('the tree cut down to a screen', () => {
+describe('a tree compacted to fit the screen', () => {
   const tree = executionTree(
     [
       stage('one', 'Succeeded'),
@@ -72,11 +72,11 @@ describe('the tree cut down to a screen', () => {
     NOW,
   );
 
-  it('is whole where it fits', () => {
+  it('is complete if it fits', () => {
     expect(labels(compactTree(tree, 20))).toHaveLength(20);
   });
 
-  it('folds ended stages first, then waiting ones', () => {
+  it('collapses finished stages first, then pending ones', () => {
     expect(labels(compactTree(tree, 12))).toEqual([
       'one',
       'two',
@@ -103,7 +103,7 @@ describe('the tree cut down to a screen', () => {
     ]);
   });
 
-  it('sums up stages around those that run, and never takes more lines than there are', () => {
+  it('summarizes the stages around running ones, and never exceeds the available lines', () => {
     const many = executionTree(
       [
         ...Array.from({ length: 50 }, (_, index) => stage(`done-${index}`, 'Succeeded')),

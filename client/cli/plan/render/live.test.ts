@@ -41,8 +41,8 @@ const execution: DRPlanExecution = {
   },
 };
 
-describe('the live picture', () => {
-  it('shows the run, its stages, what needs attention, and how to leave', () => {
+describe('the live view', () => {
+  it('shows the run, its stages, conditions that need attention, and how to exit', () => {
     expect(liveLines({ execution, now: NOW, style, columns: 80, rows: 20, footer: 'Ctrl-C leaves' })).toEqual(
       [
         '● web-x7k2p  Running  12s  3/7 actions  plan web',
@@ -53,7 +53,7 @@ describe('the live picture', () => {
     );
   });
 
-  it('never is larger than the screen', () => {
+  it('is never larger than the screen', () => {
     const stages = Array.from({ length: 40 }, (_, index) => ({ name: `stage-${index}`, phase: 'Running' }));
     const large = { ...execution, status: { ...execution.status, stageStatuses: stages } };
     for (const [columns, rows] of [
@@ -77,7 +77,7 @@ describe('attention', () => {
     lastTransitionTime: '2026-01-01T00:00:00Z',
   });
 
-  it('is asked for by trouble only', () => {
+  it('is needed only for conditions that indicate a problem', () => {
     const conditions = [
       condition('Succeeded', 'False'),
       condition('Progressing', 'False'),

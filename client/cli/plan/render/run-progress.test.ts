@@ -8,7 +8,7 @@ import { createStyle } from '../../core/render/style.js';
 
 const style = createStyle({ color: false, unicode: true });
 
-/** An execution whose actions are in these phases, with the summary that a bridge writes. */
+/** Builds an execution whose actions are in these phases, with the summary that the bridge writes. */
 function execution(phase: string, ...actions: string[]): DRPlanExecution {
   const stages: StageStatus[] = [
     {
@@ -46,7 +46,7 @@ function shown(of: DRPlanExecution): { cell: string | undefined; head: string; l
 
 describe('the progress of a run', () => {
   it.each(['Cancelled', 'Canceled', 'Failed'])(
-    'that ended %s counts what succeeded, so that it cannot be taken for a complete one [F24]',
+    'that ended %s counts only succeeded actions, so that it does not appear complete',
     (phase) => {
       const { cell, head, line } = shown(execution(phase, 'Succeeded', 'Failed', 'Skipped'));
       expect(cell).toBe('1/3 succeeded');
@@ -55,13 +55,13 @@ describe('the progress of a run', () => {
     },
   );
 
-  it('that goes on counts what has ended, and says what has failed [F24]', () => {
+  it('that is running counts finished actions, and reports failed ones', () => {
     const running = shown(execution('Running', 'Succeeded', 'Failed', 'Running', 'Pending'));
     expect(running.cell).toBe('2/4');
     expect(running.line).toMatch(/2\/4 actions, 1 failed$/);
   });
 
-  it('that succeeded is complete, whatever its conditions have skipped', () => {
+  it('that succeeded is complete, even if conditions skipped actions', () => {
     expect(shown(execution('Succeeded', 'Succeeded', 'Succeeded'))).toMatchObject({
       cell: '2/2',
       line: expect.stringMatching(/2\/2 actions$/) as string,
@@ -69,7 +69,7 @@ describe('the progress of a run', () => {
     expect(shown(execution('Succeeded', 'Succeeded', 'Skipped')).line).toMatch(/2\/2 actions, 1 skipped$/);
   });
 
-  it('that never started is left out', () => {
+  it('that never started is omitted', () => {
     expect(shown(execution('Failed'))).toMatchObject({ cell: '', line: undefined });
   });
 });

@@ -41,14 +41,14 @@ const style = createStyle({ color: false, unicode: true });
 const linesOf = (of: Situation): string[] => upgradeLines(of, judge(of), { style, now: 0 });
 
 describe('an upgrade', () => {
-  it('is safe under live runs that any build may carry on', () => {
+  it('is safe with active runs that any build can continue', () => {
     const now = situation({ runs: [run('a'), run('b')] });
     expect(judge(now)).toMatchObject({ from: '0.1.0', direction: 'upgrade', isSafe: true, obstacles: [] });
-    expect(linesOf(now).at(-1)).toBe('safe now: 2 live runs go on with 0.2.0');
-    expect(linesOf(situation()).at(-1)).toBe('safe now: nothing is under way with 0.2.0');
+    expect(linesOf(now).at(-1)).toBe('safe now: 2 active runs can continue with 0.2.0');
+    expect(linesOf(situation()).at(-1)).toBe('safe now: no active runs conflict with 0.2.0');
   });
 
-  it('is not safe while a run is pinned to a build that nobody runs afterwards, unless that is kept', () => {
+  it('is not safe while a run is pinned to a build that will have no workers, unless the build is kept', () => {
     const runs = [run('a', pinnedTo('0.1.0-aaaaaaaaaaaa')), run('b', pinnedTo('0.2.0-bbbbbbbbbbbb'))];
     const now = situation({ runs });
     expect(judge(now)).toMatchObject({
@@ -56,12 +56,12 @@ describe('an upgrade', () => {
       obstacles: [{ reason: 'pinned', runs: ['shop/a'] }],
     });
     expect(linesOf(now).at(-1)).toMatch(
-      /^not now: 1 run is pinned to build "0\.1\.0-aaaaaaaaaaaa".*shop\/a.*keep workers of that build.*--keep 0\.1\.0-aaaaaaaaaaaa/,
+      /^not now: 1 run is pinned to build "0\.1\.0-aaaaaaaaaaaa".*shop\/a.*keep that build's workers.*--keep 0\.1\.0-aaaaaaaaaaaa/,
     );
     expect(judge(situation({ runs, kept: ['0.1.0-aaaaaaaaaaaa'] })).isSafe).toBe(true);
   });
 
-  it('is not safe over two minor versions at once', () => {
+  it('is not safe across two minor versions at once', () => {
     const { obstacles } = judge(situation({ programs: [running('0.1.0')], target: { version: '0.3.0' } }));
     expect(obstacles).toMatchObject([
       { reason: 'skipped', what: expect.stringContaining('0.1.0') as string },
@@ -69,29 +69,29 @@ describe('an upgrade', () => {
     expect(judge(situation({ programs: [running('0.1.7')] })).isSafe).toBe(true);
   });
 
-  it('says what to do about definitions, and what runs beside each other', () => {
+  it('gives advice about CRDs and mixed versions', () => {
     const notes = (more: Partial<Situation>): string => judge(situation(more)).notes.join('\n');
     expect(
       notes({ definitions: [{ kind: 'DRPlan', state: 'older', lacks: ['spec.a'], beyond: [] }] }),
-    ).toContain('bring the definitions up to date before');
+    ).toContain('update the CRDs before');
     expect(
       notes({ definitions: [{ kind: 'DRPlan', state: 'newer', lacks: [], beyond: ['spec.b'] }] }),
-    ).toContain('leave the definitions as they are');
+    ).toContain('keep the current CRDs');
     expect(notes({ programs: [running('0.1.0'), running('0.1.4', 'bridge')] })).toContain(
       "multiple versions are running: 0.1.0, 0.1.4",
     );
-    expect(notes({ programs: [running('0.1.0')] })).toContain('no bridge has asked Temporal');
+    expect(notes({ programs: [running('0.1.0')] })).toContain('no bridge has polled Temporal');
     expect(notes({ runs: [run('a', { failing: 'nondeterminism' })] })).toContain(
-      '1 run stands still already',
+      '1 run is already stalled',
     );
-    expect(notes({ target: { version: '0.1.0' } })).toContain('0.1.0 runs already');
+    expect(notes({ target: { version: '0.1.0' } })).toContain('0.1.0 is already running');
   });
 });
 
-describe('the way back', () => {
+describe('a downgrade', () => {
   const back = (runs: LiveRun[], to = '0.0.9') => judge(situation({ target: { version: to }, runs }));
 
-  it('is barred by every step that a live run has taken, and by none that it has not', () => {
+  it('is blocked only by the one-way changes that an active run depends on', () => {
     const reasons = (runs: LiveRun[]): string[] => back(runs).obstacles.map(({ reason }) => reason);
     expect(reasons([run('a')])).toEqual(['seals', 'queues', 'envelope']);
     expect(reasons([run('a', { inputEncoding: 'binary/zlib' })])).toContain('compression');
@@ -104,14 +104,14 @@ describe('the way back', () => {
     expect(back([])).toMatchObject({ direction: 'downgrade', isSafe: true });
   });
 
-  it('is free where no step lies between', () => {
+  it('is safe if there is no one-way change between the versions', () => {
     expect(stepsBehind('0.1.0')).toEqual([]);
     expect(
       judge(situation({ programs: [running('0.1.1')], target: { version: '0.1.0' }, runs: [run('a')] })),
     ).toMatchObject({ direction: 'downgrade', isSafe: true });
   });
 
-  it('has every step in the changelog of its release, and in the manual', () => {
+  it('has every one-way change documented in its release\'s changelog and in the manual', () => {
     const manual = readFileSync('docs/operate/upgrading.md', 'utf8');
     const sections = readFileSync('CHANGELOG.md', 'utf8').split(/^## /m);
     for (const { id, since } of STEPS) {
@@ -125,18 +125,18 @@ describe('the way back', () => {
 });
 
 describe('drover upgrade', () => {
-  it('changes nothing, and says what does', async () => {
+  it('changes nothing, and explains how to upgrade', async () => {
     const { program } = commandLine();
     await expect(program.parseAsync(['upgrade'], { from: 'user' })).rejects.toMatchObject({
-      message: expect.stringContaining('only looks') as string,
+      message: expect.stringContaining('only checks') as string,
       exitCode: 64,
     });
   });
 
   it.each([
-    ['abc', /no version.*MAJOR\.MINOR\.PATCH/],
-    ['99.0.0', /does not know what 99\.0\.0 changes.*check with the command line of 99\.0\.0/],
-  ])('refuses to look for %s', async (to, message) => {
+    ['abc', /not a valid version.*MAJOR\.MINOR\.PATCH/],
+    ['99.0.0', /does not know the changes in 99\.0\.0.*run the check with the 99\.0\.0 CLI/],
+  ])('rejects --to %s', async (to, message) => {
     const { program } = commandLine();
     const error = await program.parseAsync(['upgrade', '--check', '--to', to], { from: 'user' }).then(
       () => undefined,

@@ -15,7 +15,7 @@ const deployment = (component: string, image: string, version?: string) => ({
 });
 const listing = (items: unknown[]) => ({ list: () => Promise.resolve({ items, metadata: {} }) }) as never;
 
-it('tells versions by tags of images, else by labels', async () => {
+it('reads versions from image tags, and falls back to labels', async () => {
   const found = await programsOfCluster(
     listing([
       deployment('bridge', 'registry:5000/drover:0.2.1', '0.1.0'),
@@ -29,7 +29,7 @@ it('tells versions by tags of images, else by labels', async () => {
   ]);
 });
 
-it('goes without Deployments that may not be listed, and tells versions by builds', async () => {
+it('tolerates a forbidden list of Deployments, and reads versions from build IDs', async () => {
   const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
   expect(await programsOfCluster({ list: () => Promise.reject(forbidden) })).toBeUndefined();
   const away = new KubeError('no', { code: 0, reason: 'Unreachable' });

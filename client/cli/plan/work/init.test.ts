@@ -62,8 +62,8 @@ describe('drover init', () => {
     expect(await readdir(dir)).toEqual(['.schemas']);
   });
 
-  // Permissions do not bind root.
-  it.skipIf(process.getuid?.() === 0)('refuses a read-only directory', async () => {
+  // File permissions do not apply to root.
+  it.skipIf(process.getuid?.() === 0)('rejects a read-only directory', async () => {
     const target = join(dir, 'read-only');
     await mkdir(target);
     await chmod(target, 0o555);

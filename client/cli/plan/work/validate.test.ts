@@ -40,26 +40,26 @@ async function run(...args: string[]): Promise<{ code: number | undefined; out: 
 const plan = (more: string): string =>
   `apiVersion: dr.bkbcs.tencent.com/v1alpha1\nkind: DRPlan\nmetadata: {name: p}\nspec:\n  stages:\n    - name: a\n      ${more}\n`;
 
-it('finds the examples in order', async () => {
+it('accepts the examples', async () => {
   const { code, out, notes } = await run(fileURLToPath(new URL('../../../../examples', import.meta.url)));
-  // The minimal example leaves the account to the installation.
+  // The minimal example uses the installation's default ServiceAccount.
   expect(out.filter((line) => !line.includes('NoServiceAccount'))).toEqual([]);
   expect(code).toBe(0);
   expect(notes.at(-1)).toMatch(/workflows, \d+ plans, \d+ executions, .*: 0 errors/);
 });
 
-it('tells each problem with its place and ends with 1', async () => {
+it('reports each problem with its location and exits with 1', async () => {
   const file = join(folder, 'plan.yaml');
   await writeFile(file, plan('failurePolicy: Ignore'));
   const { code, out, notes } = await run(file);
   expect(code).toBe(1);
   expect(out).toContain(
-    `${file}:7:7: error InvalidField spec.stages[0].failurePolicy: is "Ignore"; allowed are Stop, Continue, FailFast`,
+    `${file}:7:7: error InvalidField spec.stages[0].failurePolicy: is "Ignore"; must be one of Stop, Continue, FailFast`,
   );
   expect(notes.at(-1)).toContain('1 plan');
 });
 
-it('counts warnings only when asked to', async () => {
+it('fails on warnings only with --strict', async () => {
   await writeFile(join(folder, 'w.yaml'), workflowWithWarning);
   expect((await run(folder)).code).toBe(0);
   expect((await run(folder, '--strict')).code).toBe(1);
@@ -73,7 +73,7 @@ spec:
     - {name: a, type: HTTP, http: {url: "http://gslb.example/"}}
 `;
 
-it('writes everything for programs', async () => {
+it('prints the full result as JSON', async () => {
   await writeFile(join(folder, 'w.yaml'), `${workflowWithWarning}---\nkind: ConfigMap\n---\na: [`);
   const { code, out } = await run(folder, '-o', 'json');
   expect(code).toBe(1);
@@ -103,17 +103,17 @@ it('never lets a file move the cursor or flood the screen', async () => {
   }
 });
 
-it('says when there is nothing to check', async () => {
+it('reports when there is nothing to validate', async () => {
   await writeFile(join(folder, 'c.yaml'), 'kind: ConfigMap');
   const { code, notes } = await run(folder);
   expect(code).toBe(1);
   expect(notes).toEqual([
-    'left out: 1 ConfigMap',
+    'ignored: 1 ConfigMap',
     "no workflows, plans or executions found in the input",
   ]);
 });
 
-it('does not leave out a kind of this group that is misspelt', async () => {
+it('does not ignore a misspelled kind of this API group', async () => {
   const file = join(folder, 'w.yaml');
   await writeFile(file, plan('failurePolicy: Ignore').replace('kind: DRPlan', 'kind: DrPlan'));
   const { code, out } = await run(file);
@@ -123,14 +123,14 @@ it('does not leave out a kind of this group that is misspelt', async () => {
   ]);
 });
 
-it('says of a workflow that no file holds only that it is not among them', async () => {
+it('reports a missing workflow only as not being in the files', async () => {
   await writeFile(join(folder, 'p.yaml'), plan('workflows: [{ workflowRef: { name: elsewhere } }]'));
   const { out } = await run(folder);
   const about = out.filter((line) => line.includes('WorkflowNotFound'));
-  expect(about).toEqual([expect.stringContaining('is not among the files; add its file')]);
+  expect(about).toEqual([expect.stringContaining('is not in the files; add its file')]);
 });
 
-it('takes files as kubectl does', async () => {
+it('accepts files with -f, as kubectl does', async () => {
   const [first, second] = [join(folder, 'a.yaml'), join(folder, 'b.yaml')];
   await writeFile(first, plan('failurePolicy: Ignore'));
   await writeFile(second, plan('failurePolicy: Never'));
@@ -140,14 +140,14 @@ it('takes files as kubectl does', async () => {
   expect(out.filter((line) => line.startsWith(second) && line.includes('"Never"'))).toHaveLength(1);
 });
 
-it('says that files are to be named', async () => {
-  await expect(run()).rejects.toMatchObject({ message: 'no file was named', exitCode: 64 });
+it('requires at least one file', async () => {
+  await expect(run()).rejects.toMatchObject({ message: 'no files specified', exitCode: 64 });
 });
 
-it('tells problems in the order of the files and their lines [F24]', async () => {
+it('reports problems in file and line order', async () => {
   const first = join(folder, 'a.yaml');
   const second = join(folder, 'b.yaml');
-  // The plan stands before what it uses; one fault keeps a document from being read.
+  // The plan comes before the workflow that it uses, and one document cannot be parsed.
   await writeFile(
     first,
     `${plan('workflows: [{workflowRef: {name: w}}]\n      dependsOn: [nowhere]')}---\n${workflowWithWarning}---\nkind: DRPlan\napiVersion: dr.bkbcs.tencent.com/v1alpha1\nspec: {stages: []}\n`,
@@ -173,7 +173,7 @@ it('tells problems in the order of the files and their lines [F24]', async () =>
   }
 });
 
-it('tells what else is wrong beside what cannot be read [F24]', async () => {
+it('reports the other problems of an object that has an invalid field', async () => {
   const file = join(folder, 'w.yaml');
   await writeFile(
     file,
