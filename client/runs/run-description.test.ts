@@ -3,7 +3,7 @@ import type { Client } from '@temporalio/client';
 import { expect, it } from 'vitest';
 import { describeRun } from './run-description.js';
 
-/** Temporal with a run that has started children, of which it knows some. */
+/** A fake Temporal client with a run that has two pending children. Only the workflows in `known` exist. */
 function clientWith(known: readonly string[]): Client {
   const described = (workflowId: string) => ({
     workflowId,
@@ -30,13 +30,13 @@ function clientWith(known: readonly string[]): Client {
 }
 const call = <T>(work: () => Promise<T>): Promise<T> => work();
 
-it('a run is there although a stage that it has asked for is not started yet [S5.15]', async () => {
+it('describes a run even if one of its pending stages has not started yet [S5.15]', async () => {
   const found = await describeRun(clientWith(['run', 's1']), call, 'run', { withStages: true });
   expect(found).toMatchObject({ workflowId: 'run', state: 'Running' });
-  // The others are looked at all the same.
+  // The other stages are still read.
   expect(found?.waiting).toEqual({ what: 'activity', since: new Date(5000) });
 });
 
-it('a run that Temporal does not know is undefined', async () => {
+it('returns undefined for a run that Temporal does not know', async () => {
   expect(await describeRun(clientWith(['s0', 's1']), call, 'run', { withStages: true })).toBeUndefined();
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { executionName } from './execution-name.js';
 
 describe('names of new executions', () => {
-  it('begin with the plan and end with five characters', () => {
+  it('begin with the plan name and end with five random characters', () => {
     expect(executionName('web', 'Execute')).toMatch(/^web-[a-z0-9]{5}$/);
     expect(executionName('web', 'Revert')).toMatch(/^web-revert-[a-z0-9]{5}$/);
   });

@@ -13,7 +13,7 @@ const execution = (version: number, phase: string, uid = 'u1') => ({
   status: { phase },
 });
 
-/** Answers list and watch requests one after the other, as told. */
+/** One scripted response to a list or watch request. */
 type Answer = (response: ServerResponse) => void;
 
 let server: Server | undefined;
@@ -78,7 +78,7 @@ const describeEvent = (event: FollowEvent): string =>
   event.kind === 'state' ? (event.execution.status?.phase ?? '') : event.kind;
 
 describe('following an execution', () => {
-  it('tells the present state and every change', async () => {
+  it('reports the current state and every change', async () => {
     const kube = await serve({
       lists: [list(5, execution(4, 'Pending'))],
       watches: [
@@ -92,7 +92,7 @@ describe('following an execution', () => {
     expect(await take(kube)).toEqual(['Pending', 'Running', 'Succeeded']);
   });
 
-  it('goes on after a watch that ended, and tells an unchanged state once', async () => {
+  it('resumes after a watch ends, and reports an unchanged state once', async () => {
     const kube = await serve({
       lists: [list(5, execution(4, 'Running')), list(6, execution(4, 'Running'))],
       watches: [watch(), watch({ type: 'MODIFIED', object: execution(7, 'Succeeded') })],
@@ -100,7 +100,7 @@ describe('following an execution', () => {
     expect(await take(kube)).toEqual(['Running', 'Succeeded']);
   });
 
-  it('lists again when its version is too old, and catches up', async () => {
+  it('lists again when its resource version is too old, and catches up', async () => {
     const kube = await serve({
       lists: [list(5, execution(4, 'Running')), list(90, execution(80, 'Succeeded'))],
       watches: [watch({ type: 'ERROR', object: { code: 410, reason: 'Expired', message: 'too old' } })],
@@ -108,7 +108,7 @@ describe('following an execution', () => {
     expect(await take(kube)).toEqual(['Running', 'Succeeded']);
   });
 
-  it('tells once that the server does not answer, and goes on when it does', async () => {
+  it('reports an unavailable server once, and resumes when it recovers', async () => {
     const kube = await serve({
       lists: [
         status(503, 'ServiceUnavailable'),
@@ -120,7 +120,7 @@ describe('following an execution', () => {
     expect(await take(kube)).toEqual(['unreachable', 'Succeeded']);
   });
 
-  it('tells a delete, and another one of the same name', async () => {
+  it('reports a deletion, including replacement by an execution with the same name', async () => {
     const gone = await serve({
       lists: [list(5, execution(4, 'Running'))],
       watches: [watch({ type: 'DELETED', object: execution(6, 'Running') })],
@@ -134,7 +134,7 @@ describe('following an execution', () => {
     expect(await take(replaced)).toEqual(['Running', 'deleted']);
   });
 
-  it('gives up where waiting does not help', async () => {
+  it('fails on errors that a retry cannot fix', async () => {
     const kube = await serve({ lists: [status(403, 'Forbidden'), status(403, 'Forbidden')], watches: [] });
     await expect(take(kube)).rejects.toThrow('Forbidden');
   });

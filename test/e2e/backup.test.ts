@@ -1,4 +1,4 @@
-/** A backup and its restore into the same control plane, by the command line, as a person does it. */
+/** Backs up and restores into the same control plane with the CLI, as a user does. */
 import { mkdtemp, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,8 +18,8 @@ let recorder: Recorder;
 let file: string;
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('backup'), startRecorder()]);
-  // A backup has the objects of all namespaces: nothing can be restored into those of earlier files, which are going. Some
-  // hold what those files have left in the middle, such as states with resources: that is let go.
+  // A backup covers all namespaces, but nothing can be restored into the terminating namespaces of earlier test files.
+  // Some are held by leftovers, such as states with resources, so those are force-deleted first.
   await poll(letGo, (left) => left.length === 0, 180_000);
   file = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
 });
@@ -41,7 +41,7 @@ async function letGo(): Promise<string[]> {
   for (const { apiVersion = '', kind = '', metadata } of left) {
     const key = { apiVersion, kind, namespace: metadata.namespace ?? '', name: metadata.name };
     if (metadata.deletionTimestamp === undefined) {
-      // Deletes of a workspace whose state has resources are refused, those of its namespace too.
+      // Admission rejects deleting a workspace whose state has resources, even as part of its namespace.
       if (kind === 'Workspace')
         await stack.kube.patch(key, { spec: { deletionPolicy: 'Orphan' } }, { kind: 'merge' });
       await stack.kube.delete(key).catch(() => undefined);
@@ -68,7 +68,7 @@ const site = async (): Promise<unknown> => {
   return (await stack.kube.get<KubeObject & { data?: Record<string, string> }>(key))?.data?.['at'];
 };
 
-/** A plan that has run, whose objects are then lost. */
+/** Runs a plan, takes a backup, and deletes the plan's objects. */
 async function runAndLose(): Promise<DRPlanExecution> {
   const { namespace } = stack;
   await stack.create({
@@ -103,13 +103,13 @@ async function runAndLose(): Promise<DRPlanExecution> {
 }
 
 describe('a backup', () => {
-  it('brings back what was lost: a record that never runs again, and that can be reverted [S5.60]', async () => {
+  it('restores a lost execution as a record that never runs again and can be reverted [S5.60]', async () => {
     const lost = await runAndLose();
     expect((await stat(file)).mode & 0o777).toBe(0o600);
 
     const refused = await drover('restore', file, '--yes');
     expect(refused.code).toBe(3);
-    expect(refused.err).toMatch(/has .* already; nothing was restored/);
+    expect(refused.err).toMatch(/already has .*; nothing was restored/);
     expect(refused.err).toContain('--merge');
 
     const tried = await drover('restore', file, '--merge', '--dry-run');
@@ -136,7 +136,7 @@ describe('a backup', () => {
     });
 
     const again = await drover('restore', file, '--merge', '--yes');
-    expect(again.err).toMatch(/drplanexecutions: 0 restored, \d+ there already/);
+    expect(again.err).toMatch(/drplanexecutions: 0 restored, \d+ already present/);
 
     const revert = await stack.ended(await stack.revert(copy));
     expect(revert.status).toMatchObject({ phase: 'Succeeded' });
@@ -148,22 +148,22 @@ describe('a backup', () => {
     expect(recorder.of('/call')).toHaveLength(1);
   });
 
-  it('that was cut or altered is refused, and nothing of it is restored', async () => {
+  it('is rejected if it is truncated or modified, and nothing is restored', async () => {
     const broken = `${file}.broken`;
     const bytes = await readFile(file);
     await writeFile(broken, bytes);
     await truncate(broken, bytes.length / 2);
     const cut = await drover('restore', broken, '--merge', '--yes');
-    expect(cut.err).toMatch(/is not a usable backup: it was cut.*nothing was restored/);
+    expect(cut.err).toMatch(/is not a usable backup: it is truncated.*nothing was restored/);
     expect(cut.code).toBe(3);
     bytes.write('c', bytes.indexOf('"site'));
     await writeFile(broken, bytes);
     const altered = await drover('restore', broken, '--merge', '--yes');
-    expect(altered.err).toMatch(/was altered.*nothing was restored/);
+    expect(altered.err).toMatch(/was modified.*nothing was restored/);
     expect(altered.code).toBe(3);
   });
 
-  it('without Secrets lets a revert say what is missing, before it begins and when it fails [S5.60]', async () => {
+  it('without Secrets makes a revert report the missing state, before it starts and when it fails [S5.60]', async () => {
     const bare = `${file}.bare`;
     const lost = await stack.ended(await stack.execute('move'));
     expect(lost.status?.phase).toBe('Succeeded');
@@ -173,13 +173,13 @@ describe('a backup', () => {
     await remove('Secret', secret, 'v1');
     const restored = await drover('restore', bare, '--merge', '--yes');
     expect(restored.err).toContain(
-      'the archive has no Secrets: reverts that put objects back fail, PriorStateMissing',
+      'the archive has no Secrets: reverts that restore objects fail (PriorStateMissing)',
     );
     expect(restored.err).toContain('drplanexecutions: 1 restored');
     const revert = await drover(
       ...['revert', lost.metadata.name, '-n', stack.namespace, '--yes', '--watch', '--name', 'missing'],
     );
-    expect(revert.err).toContain(`what 1 of its actions have changed cannot be put back, PriorStateMissing`);
+    expect(revert.err).toContain('the changes of 1 of its actions cannot be reverted (PriorStateMissing)');
     expect(revert.err).toContain(secret);
     const ended = await stack.kube.get<DRPlanExecution>({
       apiVersion: API_VERSION,
@@ -192,7 +192,7 @@ describe('a backup', () => {
     expect(await site()).toBe('b');
   });
 
-  it('says whether it has Secrets, and what comes of it without, and replaces no file', async () => {
+  it('requires a choice about Secrets, warns without them, and never overwrites a file', async () => {
     const undecided = await drover('backup', `${file}.2`);
     expect(undecided.code).toBe(64);
     expect(undecided.err).toContain("specify whether to include Secrets in the archive");
@@ -200,7 +200,7 @@ describe('a backup', () => {
     expect(without.err).toContain('WITHOUT SECRETS');
     expect(without.code).toBe(0);
     const twice = await drover('backup', `${file}.2`, '--without-secrets');
-    expect(twice.err).toContain('exists already');
+    expect(twice.err).toContain('already exists');
     expect(twice.code).toBe(3);
   });
 });

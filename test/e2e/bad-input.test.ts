@@ -1,6 +1,6 @@
 /**
- * Everything a plan can have wrong: refused at create with a clear message; and where admission is off, the same message
- * in status, and nothing half-recorded.
+ * Invalid input is rejected on create with a clear message. With admission disabled, the same message appears in
+ * status, and nothing is partially recorded.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
@@ -11,7 +11,7 @@ import type { Recorder } from '../support/recorder.js';
 import { actionAt, condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
-/** Where admission is off: what the bridge itself finds. */
+/** Admission is disabled here, so the tests see the bridge's own validation. */
 let stack: Stack;
 let reviewed: Stack;
 let recorder: Recorder;
@@ -27,7 +27,7 @@ afterAll(async () => {
   await Promise.all([stack.close(), reviewed.close()]);
 });
 
-/** Expects that admission does not let an object in, and says why. */
+/** Expects admission to reject an object with this message. */
 async function refused(attempt: Promise<unknown>, message: RegExp | string): Promise<void> {
   const error = await attempt.then(
     () => undefined,
@@ -53,7 +53,7 @@ const settled = (kind: 'DRWorkflow' | 'DRPlan', name: string): Promise<DRWorkflo
     (object) => object.status?.phase !== undefined,
   );
 
-/** A test's title as a name of an object. */
+/** Converts a test title to an object name. */
 const nameOf = (title: string): string =>
   title
     .toLowerCase()
@@ -80,25 +80,25 @@ describe('a workflow', () => {
       /actions\[0\]\.rollback\.type.*Magic.*HTTP.*KubernetesResource/s,
     ],
     [
-      'with two actions of one name',
+      'with a duplicate action name',
       [http('a', 'http://x/'), http('a', 'http://x/')],
       /actions\[1\]\.name.*"a"/s,
     ],
     ['with a bad duration', [http('a', 'http://x/', { totalTimeout: '0s' })], /actions\[0\]\.totalTimeout/],
     [
-      'whose actions wait for each other',
+      'whose actions form a cycle',
       [http('a', 'http://x/', { dependsOn: ['b'] }), http('b', 'http://x/', { dependsOn: ['a'] })],
       /dependsOn.*a.*b/s,
     ],
-    ['that reads the output of no action', [http('a', 'http://x/{{ .outputs.nowhere.phase }}')], /nowhere/],
-    ['with a condition that is no CEL', [http('a', 'http://x/', { when: 'outputs.' })], /actions\[0\]\.when/],
-    ['with a hook that there is not', [http('a', 'http://x/', { hookType: 'pre-flight' })], /hookType/],
+    ['that reads the output of an unknown action', [http('a', 'http://x/{{ .outputs.nowhere.phase }}')], /nowhere/],
+    ['with a condition that is not valid CEL', [http('a', 'http://x/', { when: 'outputs.' })], /actions\[0\]\.when/],
+    ['with an unknown hook type', [http('a', 'http://x/', { hookType: 'pre-flight' })], /hookType/],
     [
-      'with a mode of clusters that there is not',
+      'with an unknown cluster execution mode',
       [http('a', 'http://x/', { clusterExecutionMode: 'Rolling' })],
       /clusterExecutionMode.*Global, PerCluster/s,
     ],
-  ])('%s is Invalid and says where [S1.4] [S1.9]', async (title, actions, message) => {
+  ])('%s is Invalid, and the message names the field [S1.4] [S1.9]', async (title, actions, message) => {
     const name = nameOf(title);
     await refused(reviewed.workflow(name, { actions }), message);
     await stack.workflow(name, { actions });
@@ -108,7 +108,7 @@ describe('a workflow', () => {
     expect(condition(workflow, 'Ready')?.message).toMatch(message);
   });
 
-  it('without the block of its type is refused at create, with the reason', async () => {
+  it('without the block for its type is rejected on create, with the reason', async () => {
     const error = await stack
       .workflow('block', { actions: [{ name: 'a', type: 'HTTP' }] })
       .catch((reason: unknown) => reason);
@@ -135,23 +135,23 @@ describe('a plan', () => {
   });
   it.each<[string, DRPlanSpec, RegExp]>([
     [
-      'whose stages wait for each other',
+      'whose stages form a cycle',
       { stages: [stage('s', 'ok', { dependsOn: ['t'] }), stage('t', 'ok', { dependsOn: ['s'] })] },
       /dependsOn.*s.*t/s,
     ],
     [
-      'that waits for an unknown stage',
+      'that depends on an unknown stage',
       { stages: [stage('s', 'ok', { dependsOn: ['nowhere'] })] },
       /stages\[0\]\.dependsOn\[0\].*nowhere/s,
     ],
-    ['with two stages of one name', { stages: [stage('s', 'ok'), stage('s', 'ok')] }, /stages\[1\]\.name/],
+    ['with a duplicate stage name', { stages: [stage('s', 'ok'), stage('s', 'ok')] }, /stages\[1\]\.name/],
     [
       'with a parameter of the wrong type',
       { globalParams: [{ name: 'count', value: 'many' }], stages: [stage('s', 'typed')] },
       /count.*many.*number/s,
     ],
     ['that leaves a placeholder undefined', { stages: [stage('s', 'open')] }, /who/],
-  ])('%s is Invalid and says where [S2.4] [S2.10]', async (title, spec, message) => {
+  ])('%s is Invalid, and the message names the field [S2.4] [S2.10]', async (title, spec, message) => {
     const name = nameOf(title);
     const create = (into: Stack) =>
       into.create({
@@ -170,7 +170,7 @@ describe('a plan', () => {
     expect(condition(plan, 'Ready')).toMatchObject({ status: 'False' });
   });
 
-  it('of an unknown workflow is let in, as objects are applied in any order, and is Invalid', async () => {
+  it('with an unknown workflow is admitted, because objects are applied in any order, and is Invalid', async () => {
     await reviewed.create({
       apiVersion: API_VERSION,
       kind: 'DRPlan',
@@ -185,7 +185,7 @@ describe('a plan', () => {
     expect(condition(plan, 'Ready')?.message).toMatch(/stages\[0\]\.workflows\[0\].*nowhere/s);
   });
 
-  it('becomes Ready when its workflow appears, and Invalid when it goes [S5.27]', async () => {
+  it('becomes Ready when its workflow is created, and Invalid when it is deleted [S5.27]', async () => {
     await stack.create({
       apiVersion: API_VERSION,
       kind: 'DRPlan',
@@ -246,7 +246,7 @@ describe('an execution', () => {
     expect(recorder.of('/required/b')).toHaveLength(1);
   });
 
-  it('with a mode that is none, or a parameter of a reserved name, is refused', async () => {
+  it('with an unknown mode or a reserved parameter name is rejected', async () => {
     await expect(stack.execute('required', { mode: 'install' as never })).rejects.toThrow(
       /spec\.mode.*"install".*"Install"/s,
     );
@@ -256,7 +256,7 @@ describe('an execution', () => {
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'ReservedParameter' });
   });
 
-  it('cannot be changed, and a revert needs a target [S5.57]', async () => {
+  it('is immutable, and a revert needs a target [S5.57]', async () => {
     const execution = await stack.execute('nowhere');
     const change = stack.kube.patch(
       {
@@ -279,7 +279,7 @@ describe('an execution', () => {
       /127\.0\.0\.1:9.*(refused|ECONNREFUSED)/s,
     ],
     [
-      'is redirected nowhere it may go',
+      'targets a blocked address',
       http('a', 'http://169.254.169.254/latest/meta-data'),
       /169\.254\.169\.254/,
     ],
@@ -290,7 +290,7 @@ describe('an execution', () => {
       'KindNotFound',
     ],
     [
-      'creates what is there and not ours',
+      'creates an object that already exists',
       manifest('apiVersion: v1\nkind: ConfigMap\nmetadata: {name: theirs}'),
       /theirs/,
       'AlreadyExists',
@@ -319,7 +319,7 @@ describe('an execution', () => {
       /BackoffLimitExceeded|exit code 3|exited with 3|backoff/i,
     ],
     [
-      'changes what its account may not',
+      'lacks permission for a change',
       manifest('apiVersion: v1\nkind: Secret\nmetadata: {name: forbidden}'),
       /forbidden|may not|cannot create/i,
       'Forbidden',

@@ -1,6 +1,6 @@
 /**
- * What bridge and worker say of surroundings in which they cannot work: each ends at once, with one sentence that says what
- * is wrong and what to do.
+ * Startup errors of the bridge and the worker: each exits immediately, with one message that gives the cause and the
+ * fix.
  */
 import { spawn } from 'node:child_process';
 import { mkdtemp, writeFile } from 'node:fs/promises';
@@ -58,7 +58,7 @@ afterAll(() => {
   taken.close();
 });
 
-/** Variables of a program that would work here; those of certificates name files of the folder. */
+/** Returns environment variables that work here. The certificate settings are file names in the test directory. */
 const surroundings = (tls: { ca?: string; cert?: string; key?: string }): Record<string, string> => ({
   DROVER_KUBECONFIG: servers.kubeconfig,
   DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
@@ -70,7 +70,7 @@ const surroundings = (tls: { ca?: string; cert?: string; key?: string }): Record
 });
 const GOOD = { ca: 'ca', cert: 'cert', key: 'key' };
 
-/** Runs a program to its end. */
+/** Runs a component until it exits. */
 async function ended(
   program: (typeof PROGRAMS)[number],
   env: Record<string, string>,
@@ -87,55 +87,55 @@ async function ended(
   return { code, said: (JSON.parse(last) as { msg: string }).msg };
 }
 
-describe('bridge and worker end with a sentence', () => {
+describe('the bridge and the worker exit with a clear message', () => {
   it.each<[string, () => Record<string, string>, RegExp]>([
     [
-      'where Temporal does not have the namespace',
+      'if the Temporal namespace does not exist',
       () => ({ ...surroundings(GOOD), TEMPORAL_NAMESPACE: 'nowhere' }),
       /Temporal at localhost:\d+ has no namespace "nowhere": create it \("temporal operator namespace create --namespace nowhere"\), or set TEMPORAL_NAMESPACE/,
     ],
     [
       'with the CA of another Temporal',
       () => surroundings({ ...GOOD, ca: 'strange-ca' }),
-      /Temporal at localhost:\d+ cannot be reached: .*signed by no authority that is trusted here: set TEMPORAL_TLS_SERVER_CA_CERT_PATH/,
+      /Temporal at localhost:\d+ cannot be reached: .*signed by an untrusted CA: set TEMPORAL_TLS_SERVER_CA_CERT_PATH/,
     ],
     [
       'without a client certificate',
       () => surroundings({ ca: 'ca' }),
-      /cannot be reached: the server wants a client certificate: set TEMPORAL_TLS_CLIENT_CERT_PATH/,
+      /cannot be reached: the server requires a client certificate: set TEMPORAL_TLS_CLIENT_CERT_PATH/,
     ],
     [
       'with a client certificate that does not match its key',
       () => surroundings({ ...GOOD, key: 'strange-key' }),
-      /client certificate for Temporal \(.*\/cert\) does not belong to the client key for Temporal \(.*strange-key\): put/,
+/Temporal client certificate \(.*\/cert\) does not match the Temporal client key \(.*strange-key\): provide/,
     ],
     [
       'with a client certificate that has expired',
       () => surroundings({ ...GOOD, cert: 'expired-cert', key: 'expired-key' }),
-      /client certificate for Temporal \(.*expired-cert\) has expired on .*: put a new one there/,
+/Temporal client certificate \(.*expired-cert\) expired on .*: renew it/,
     ],
     [
-      'where nobody listens',
+      'if the connection to Temporal is refused',
       () => ({ ...surroundings({}), TEMPORAL_ADDRESS: 'localhost:1' }),
-      /Temporal at localhost:1 cannot be reached: nobody listens at localhost:1: check TEMPORAL_ADDRESS/,
+      /Temporal at localhost:1 cannot be reached: connection to localhost:1 refused: check TEMPORAL_ADDRESS/,
     ],
     [
-      'where the port for metrics is taken',
+      'if the metrics port is in use',
       () => ({
         ...surroundings(GOOD),
         DROVER_METRICS_PORT: String((taken.address() as AddressInfo).port),
       }),
-      /127\.0\.0\.1:\d+ \(--health-port or --metrics-port\) is taken by somebody else: stop what listens there, or set another port/,
+      /127\.0\.0\.1:\d+ \(--health-port or --metrics-port\) is already in use: stop the process that listens on it, or set another port/,
     ],
   ])('%s', async (_, env, message) => {
     for (const end of await Promise.all(PROGRAMS.map((program) => ended(program, env())))) {
       expect(end.said).toMatch(message);
-      expect(end.said).toMatch(/^(bridge|worker) cannot go on: /);
+      expect(end.said).toMatch(/^(bridge|worker) cannot continue: /);
       expect(end.code).toBe(1);
     }
   });
 
-  it('and not where all of that is right', async () => {
+  it('but not if the configuration is correct', async () => {
     const port = await freePort();
     const worker = await startDetached({
       name: 'worker',
@@ -161,11 +161,11 @@ describe('bridge and worker end with a sentence', () => {
   });
 });
 
-it('the command line says the same of a Temporal', async () => {
+it('the CLI reports the same Temporal connection errors', async () => {
   const check = (...args: string[]) => drover('upgrade', '--check', ...args);
   const refused = await check('--temporal', 'localhost:1');
   expect(refused.code).toBe(3);
-  expect(refused.err).toMatch(/Temporal at localhost:1 does not answer: nobody listens at localhost:1/);
+  expect(refused.err).toMatch(/cannot reach Temporal at localhost:1: connection to localhost:1 refused/);
   const plain = await check('--temporal', temporal.address);
-  expect(plain.err).toMatch(/does not answer: what answers there speaks TLS.*set TEMPORAL_TLS=true/);
+  expect(plain.err).toMatch(/cannot reach Temporal at \S+: the server requires TLS.*set TEMPORAL_TLS=true/);
 });

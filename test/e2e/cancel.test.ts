@@ -31,7 +31,7 @@ const annotate = (execution: DRPlanExecution): Promise<unknown> =>
     { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
     { kind: 'merge' },
   );
-/** The call may be under way before status names its run. */
+/** Waits for the workflow ID, because the HTTP call can start before status records the run. */
 const workflowId = async (execution: DRPlanExecution): Promise<string> =>
   (await stack.until(execution, (now) => now.status?.temporal !== undefined)).status?.temporal?.workflowId ??
   '';
@@ -44,7 +44,7 @@ const cli = async (...args: string[]): Promise<unknown> =>
     servers.temporalNamespace,
   ]);
 
-/** A run whose first action waits for an answer. */
+/** Starts a run whose first action waits for an HTTP response. */
 async function waiting(name: string): Promise<DRPlanExecution> {
   await stack.simplePlan(name, [
     http('slow', `${recorder.url}/${name}?delay=20000`, {
@@ -106,13 +106,13 @@ describe('cancel', () => {
         );
       },
     ],
-  ])('by %s stops the running call and says so in status [S5.30]', async (how, via, cancel) => {
+  ])('by %s stops the running call and is recorded in status [S5.30]', async (how, via, cancel) => {
     const name = how.replaceAll(' ', '-');
     const execution = await waiting(name);
     const begun = Date.now();
     await cancel(execution);
     const ended = await stack.ended(execution);
-    // Far below the twenty seconds that the call would take; the figure itself is the benchmark's business.
+    // Well below the 20 s that the call would take. The benchmark measures the actual latency.
     expect(Date.now() - begun).toBeLessThan(15_000);
     expect(ended.status).toMatchObject({ phase: 'Cancelled', cancelRequest: { via } });
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
@@ -137,20 +137,20 @@ describe('cancel', () => {
     expect(recorder.of('/cancel-revert-undo')).toHaveLength(1);
   });
 
-  it('of an ended run is ignored [S5.30]', async () => {
+  it('of a finished run is ignored [S5.30]', async () => {
     await stack.simplePlan('done', [http('a', `${recorder.url}/done`)]);
     const execution = await stack.execute('done');
     const { status } = await stack.ended(execution);
     expect(status?.phase).toBe('Succeeded');
     await annotate(execution);
-    // The bridge sees changes in their order: by the end of this run it has long seen the annotation.
+    // The bridge sees changes in order, so it has seen the annotation by the time this run finishes.
     const later = await stack.ended(await stack.execute('done', { rerun: 'Allowed' }));
     expect(later.status?.phase).toBe('Succeeded');
     expect((await stack.get(execution)).status).toEqual(status);
     expect(recorder.of('/done')).toHaveLength(2);
   });
 
-  it('written before the run began cancels it at once [S5.31]', async () => {
+  it('requested before the run starts cancels it immediately [S5.31]', async () => {
     await stack.simplePlan('early', [http('a', `${recorder.url}/early`)]);
     const execution = await stack.create<DRPlanExecution>({
       apiVersion: API_VERSION,
@@ -165,7 +165,7 @@ describe('cancel', () => {
 });
 
 describe('delete', () => {
-  it('of a running execution cancels it, frees the plan and keeps the history row [S5.23]', async () => {
+  it('of a running execution cancels it, unlocks the plan and keeps the history entry [S5.23]', async () => {
     const execution = await waiting('delete');
     const key = {
       apiVersion: API_VERSION,
@@ -190,7 +190,7 @@ describe('delete', () => {
     expect(recorder.of('/delete-never')).toHaveLength(0);
   });
 
-  it('of an ended execution lets it go and undoes nothing [S1.12]', async () => {
+  it('of a finished execution removes it and undoes nothing [S1.12]', async () => {
     await stack.simplePlan('gone', [
       http('a', `${recorder.url}/gone`, { rollback: { http: { url: `${recorder.url}/gone-undo` } } }),
     ]);

@@ -1,4 +1,4 @@
-/** The command line as a person or a script uses it: its own process, its exit codes, its output. */
+/** Runs the CLI as a separate process, as a user or script does, and checks its exit codes and output. */
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -45,13 +45,13 @@ function drover(...args: string[]): { ended: Promise<Ended>; interrupt: () => vo
 const inNamespace = (...args: string[]): string[] => [...args, '-n', stack.namespace];
 
 describe('drover', () => {
-  it('[F23] does what its help shows, and what "up" says to do next: from nothing to a run, and back', async () => {
+  it('runs the examples in its help and the next steps of "up", from applying a plan to reverting its run', async () => {
     const { out } = await drover('--help').ended;
     const lines = out
       .slice(out.indexOf('Examples:'))
       .split('\n')
       .flatMap((line) => /^ +(?:npx |\S*\/)?drover (.*)$/.exec(line)?.[1] ?? [])
-      // It is up.
+      // The environment is already running.
       .filter((line) => line !== 'up');
     expect(lines.map((line) => line.split(' ')[0])).toEqual(['kubectl', 'run', 'describe', 'revert']);
     let execution = '';
@@ -73,7 +73,7 @@ describe('drover', () => {
     expect(await stack.kube.get(hello)).toBeUndefined();
   });
 
-  it('shows which stages could run together [S4.4]', async () => {
+  it('shows which stages could run in parallel [S4.4]', async () => {
     const stage = (name: string, ...dependsOn: string[]) => ({
       name,
       dependsOn,
@@ -107,7 +107,7 @@ describe('drover', () => {
     expect(recorder.of('/good-undo')).toHaveLength(1);
   });
 
-  it('detaches on Ctrl-C, leaves the run alone and says how to come back', async () => {
+  it('detaches on Ctrl-C, leaves the run running and shows how to reattach', async () => {
     const run = drover(...inNamespace('run', 'slow', '--watch', '--yes', '--name', 'slow-2', '--rerun'));
     await poll(
       () => Promise.resolve(recorder.of('/slow').length),
@@ -127,7 +127,7 @@ describe('drover', () => {
     if (still !== undefined) await stack.ended(still);
   });
 
-  it('refuses to change anything without a person or --yes, and names near plans', async () => {
+  it('changes nothing without confirmation or --yes, and suggests similar plan names', async () => {
     const asked = await drover(...inNamespace('run', 'good')).ended;
     expect(asked.code).not.toBe(0);
     expect(asked.err).toMatch(/--yes/);

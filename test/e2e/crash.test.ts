@@ -1,6 +1,6 @@
 /**
- * Bridge, worker and API server are killed while a run is under way. The endpoint outside counts what reached it: every action's
- * effect exactly once, by its key.
+ * Kills the bridge, the worker and the API server during a run. An external endpoint counts requests by idempotency
+ * key, to check that each action takes effect exactly once.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -11,7 +11,7 @@ import { http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
 let stack: Stack;
-/** Where nobody is needed to let an execution in. */
+/** Admission is disabled here, so executions can be created without the bridge. */
 let unreviewed: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
@@ -27,7 +27,7 @@ afterAll(async () => {
   await Promise.all([stack.close(), unreviewed.close()]);
 });
 
-/** Nine actions in three stages, each of which takes a while. */
+/** Starts a run of three stages with three slow actions each. */
 async function nine(name: string, delayMs: number): Promise<DRPlanExecution> {
   for (const stage of [1, 2, 3]) {
     await stack.workflow(`${name}-${stage}`, {
@@ -53,7 +53,7 @@ function expectOnce(name: string): void {
 }
 
 describe('a run', () => {
-  it('goes on while the bridge is away, and status catches up [S5.53]', async () => {
+  it('continues while the bridge is down, and status catches up [S5.53]', async () => {
     const execution = await nine('bridge', 400);
     await poll(
       () => Promise.resolve(recorder.requests.length),
@@ -71,7 +71,7 @@ describe('a run', () => {
     expectOnce('bridge');
   });
 
-  it('goes on while the API server is away, and status catches up [S5.53]', async () => {
+  it('continues while the API server is down, and status catches up [S5.53]', async () => {
     const execution = await nine('hub', 400);
     await poll(
       () => Promise.resolve(recorder.of('/hub/s1a2').length),
@@ -91,7 +91,7 @@ describe('a run', () => {
   });
 
   it(
-    'of a nested plan is made once and waited for while the bridge is killed',
+    'of a nested plan is created once and awaited, even if the bridge is killed',
     { tags: ['nightly'] },
     async () => {
       await stack.simplePlan('crash-inner', [
@@ -120,7 +120,7 @@ describe('a run', () => {
     },
   );
 
-  it('created while the bridge is away starts when it is back [S5.53]', { tags: ['nightly'] }, async () => {
+  it('created while the bridge is down starts when it restarts [S5.53]', { tags: ['nightly'] }, async () => {
     await unreviewed.simplePlan('later', [http('a', `${recorder.url}/later`)]);
     await kill('bridge');
     const execution = await unreviewed.execute('later');
@@ -129,7 +129,7 @@ describe('a run', () => {
     expect(recorder.of('/later')).toHaveLength(1);
   });
 
-  it('goes on where it was when the worker is killed, and repeats nothing that was done [S5.53]', async () => {
+  it('resumes after the worker is killed, and repeats no completed action [S5.53]', async () => {
     const execution = await nine('worker', 700);
     await poll(
       () => Promise.resolve(recorder.of('/worker/s2a1').length),
@@ -140,7 +140,7 @@ describe('a run', () => {
     const ended = await stack.ended(execution);
     expect(ended.status?.phase).toBe('Succeeded');
     expectOnce('worker');
-    // Only the call in flight may have been sent again, with its key.
+    // Only the in-flight call may have been sent again, with the same key.
     expect(
       recorder.requests.filter((request) => request.path.startsWith('/worker/')).length,
     ).toBeLessThanOrEqual(10);

@@ -48,7 +48,7 @@ const install = async (plan: string) =>
   stack.ended(await stack.execute(plan, { mode: 'Install', rerun: 'Allowed' }));
 
 describe('hookCleanup', () => {
-  it('beforeCreate makes room for the next run, whoever made what is there; without it the hook fails [S1.22]', async () => {
+  it('beforeCreate deletes an existing object, whatever created it; without it the hook fails [S1.22]', async () => {
     const plan = unique('room');
     const name = `${plan}-c`;
     await stack.create({
@@ -64,7 +64,7 @@ describe('hookCleanup', () => {
     expect(second.status).toMatchObject({ phase: 'Succeeded' });
     expect(await find(name)).toMatchObject({ data: { run: second.metadata.name } });
     expect((await find(name))?.metadata.uid).not.toBe(uid);
-    // The revert takes away what this run has made, and nothing else.
+    // The revert deletes only what this run created.
     expect((await stack.ended(await stack.revert(second))).status).toMatchObject({ phase: 'Succeeded' });
     expect(await find(name)).toBeUndefined();
 
@@ -75,7 +75,7 @@ describe('hookCleanup', () => {
     expect(await find(strict)).toBeDefined();
   });
 
-  it('deletes nothing where the condition of the hook is false [S1.22]', async () => {
+  it('deletes nothing if the hook\'s condition is false [S1.22]', async () => {
     const plan = unique('when');
     await stack.create({ ...configMap(plan), metadata: { name: plan, namespace: stack.namespace } });
     await stack.simplePlan(plan, [{ ...creates(plan, { beforeCreate: true }), when: 'runMode == "Drill"' }]);
@@ -84,7 +84,7 @@ describe('hookCleanup', () => {
     expect(await find(plan)).toBeDefined();
   });
 
-  it('onSuccess removes what the hook created, says so, and leaves nothing to a revert [S1.22]', async () => {
+  it('onSuccess deletes what the hook created, reports it, and leaves nothing to revert [S1.22]', async () => {
     const plan = unique('done');
     await stack.simplePlan(plan, [creates(plan, { onSuccess: true })]);
     const ended = await install(plan);
