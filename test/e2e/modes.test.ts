@@ -19,14 +19,14 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** Which of the paths were called, in order. */
+/** Returns the called paths under a prefix, in order. */
 const calls = (prefix: string): string[] =>
   recorder.requests.map((request) => request.path).filter((path) => path.startsWith(`/${prefix}/`));
 const call = (prefix: string, name: string, more: Partial<Action> = {}): Action =>
   http(name, `${recorder.url}/${prefix}/${name}`, more);
 
 describe('without a mode', () => {
-  it('comparisons on it are true, in both spellings [S1.18]', async () => {
+  it('comparisons with the mode are true, in both syntaxes [S1.18]', async () => {
     const prefix = unique('none');
     await stack.simplePlan(prefix, [
       call(prefix, 'install', { when: 'mode == "install"' }),
@@ -40,7 +40,7 @@ describe('without a mode', () => {
 });
 
 describe('a mode', () => {
-  it('decides conditions, hooks and placeholders; the plan takes an upgrade and a deletion after an install [S1.19]', async () => {
+  it('controls conditions, hooks and placeholders, and a plan accepts Upgrade and Delete after Install [S1.19]', async () => {
     const prefix = unique('m');
     await stack.simplePlan(prefix, [
       call(prefix, 'tested', { hookType: 'post-upgrade' }),
@@ -81,7 +81,7 @@ describe('a mode', () => {
     expect(plan.status?.executionHistory?.map((row) => row.mode)).toEqual(['Delete', 'Upgrade', 'Install']);
   });
 
-  it('Delete takes apart what a workflow applies, says what it leaves, and a Revert brings it back [S1.20]', async () => {
+  it('Delete removes what a workflow applies and reports what it skips, and a Revert restores it [S1.20]', async () => {
     const prefix = unique('d');
     const subscription = (name: string): Action => ({
       name,

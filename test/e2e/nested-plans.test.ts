@@ -1,4 +1,4 @@
-/** Plans that run plans, on the real servers: a nested run is an execution that one can look at, stop and revert. */
+/** Nested plans on real servers. A nested run is an execution that can be inspected, cancelled and reverted. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../api/core/group.js';
 import type { Action, DRPlanExecution, PlanAction } from '../../api/plan/types.js';
@@ -42,7 +42,7 @@ const keyOf = (name: string) => ({
 const refOf = (execution: DRPlanExecution, action = 0) =>
   actionAt(execution, 0, 0, action)?.outputs?.planExecutionRef;
 
-/** The nested execution, once the action shows it. */
+/** Returns the nested execution once the action's status refers to it. */
 async function childOf(parent: DRPlanExecution, action = 0): Promise<DRPlanExecution> {
   const seen = await stack.until(parent, (now) => refOf(now, action) !== undefined);
   return stack.get({ metadata: { name: refOf(seen, action)?.name ?? '' } } as DRPlanExecution);
@@ -54,7 +54,7 @@ const cancel = (execution: DRPlanExecution) =>
     { kind: 'merge' },
   );
 
-/** An inner plan of these actions and an outer one that runs it; names after a common stem. */
+/** Creates an inner plan with these actions and an outer plan that runs it. Their names share a prefix. */
 async function twoPlans(inner: Action[], action: Partial<Action> = {}, after: Action[] = []) {
   const stem = unique('p');
   await stack.simplePlan(`${stem}-inner`, inner);
@@ -64,7 +64,7 @@ async function twoPlans(inner: Action[], action: Partial<Action> = {}, after: Ac
 const slow = (path: string, more: Partial<Action> = {}) => call('slow', `${path}?delay=20000`, more);
 
 describe('a nested plan', () => {
-  it('runs in an execution of its own, for whoever asked for the whole, with its values, and is undone with it [S3.58]', async () => {
+  it('runs in its own execution, with the parent\'s requester and parameters, and is reverted with the parent [S3.58]', async () => {
     const stem = unique('ok');
     await stack.simplePlan(
       `${stem}-inner`,
@@ -136,12 +136,12 @@ describe('a nested plan', () => {
     });
     expect(recorder.effects(`/${stem}-to-b-undo`)).toBe(1);
     expect((await stack.getPlan(`${stem}-inner`)).status?.phase).toBe('Ready');
-    // Newest first: what came after the nested plan is undone before it.
+    // Newest first: the action after the nested plan is undone before it.
     const undone = recorder.requests.map(({ path }) => path).filter((path) => path.endsWith('-undo'));
     expect(undone).toEqual([`/${stem}-after/${child.metadata.name}-undo`, `/${stem}-to-b-undo`]);
   });
 
-  it('fails with its child, says why and where to look, and what it did can be undone', async () => {
+  it('fails the parent with the reason and a describe command, and its changes can be reverted', async () => {
     const { stem, outer } = await twoPlans([
       call('done', 'nested-done'),
       call('bad', 'nested-bad?status=400'),
@@ -184,7 +184,7 @@ describe('a nested plan', () => {
     expect((await stack.getPlan(`${stem}-inner`)).status?.phase).toBe('Ready');
   });
 
-  it('may be what undoes another action', async () => {
+  it('can be the rollback of another action', async () => {
     const stem = unique('by');
     await stack.simplePlan(`${stem}-inner`, [call('call', `${stem}-inner`)]);
     await stack.simplePlan(`${stem}-outer`, [
@@ -198,7 +198,7 @@ describe('a nested plan', () => {
   });
 });
 
-it('may be a hook around a revert, once for each', async () => {
+it('a nested plan can be a rollback hook, and runs once per revert', async () => {
   const stem = unique('hook');
   await stack.simplePlan(`${stem}-inner`, [call('call', `${stem}-inner`)]);
   await stack.simplePlan(`${stem}-outer`, [
@@ -220,7 +220,7 @@ it('may be a hook around a revert, once for each', async () => {
   }
 });
 
-describe('a nested plan that runs', () => {
+describe('a running nested plan', () => {
   const running = async (action: Partial<Action> = {}) => {
     const path = unique('stop');
     const plans = await twoPlans([call('first', `${path}-first`), slow(path)], action);
@@ -233,7 +233,7 @@ describe('a nested plan that runs', () => {
     return { ...plans, path, execution: outer, child };
   };
 
-  it('is cancelled with the run that it is part of, before that has ended, and can be undone [S3.58]', async () => {
+  it('is cancelled with its parent, finishes before it, and can be reverted [S3.58]', async () => {
     const { execution, child, path } = await running();
     await cancel(execution);
     const ended = await stack.ended(execution);
@@ -256,11 +256,11 @@ describe('a nested plan that runs', () => {
     const { execution, child } = await running({ timeout: '3s' });
     const ended = await stack.ended(execution);
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Failed', reason: 'Timeout' });
-    expect(actionAt(ended, 0, 0, 0)?.message).toContain('no end within its timeout of 3s');
+    expect(actionAt(ended, 0, 0, 0)?.message).toContain('timed out after 3s');
     expect((await stack.get(child)).status?.phase).toBe('Cancelled');
   });
 
-  it('and rolls back goes on with that when the whole is cancelled, until that is forced [S3.58]', async () => {
+  it('continues its rollback when the parent is cancelled, until the cancellation is forced [S3.58]', async () => {
     const stem = unique('force');
     await stack.simplePlan(
       `${stem}-inner`,
@@ -285,13 +285,13 @@ describe('a nested plan that runs', () => {
     expect(cancelled.status?.phase).toBe('Running');
     const { workflowId = '' } = (await stack.get(outer)).status?.temporal ?? {};
     await stack.temporal.workflow.getHandle(workflowId).signal('cancel', { force: true });
-    // Long before the undo is over.
+    // It finishes long before the undo would.
     const stopped = await stack.ended(child);
     expect(condition(stopped, 'RolledBack')).toMatchObject({ status: 'False' });
     expect((await stack.ended(outer)).status?.phase).toBe('Cancelled');
   });
 
-  it('goes when the whole is deleted, and leaves no lock behind [S3.58]', async () => {
+  it('is deleted with its parent, and leaves no lock behind [S3.58]', async () => {
     const { execution, child, inner, outer } = await running();
     await stack.kube.delete(keyOf(execution.metadata.name), { propagationPolicy: 'Background' });
     for (const { metadata } of [execution, child]) {
@@ -307,13 +307,13 @@ describe('a nested plan that runs', () => {
     }
   });
 
-  it('and is deleted by a person fails the action once its run has ended; the rest can be undone', async () => {
+  it('that a user deletes fails the action once its run has finished, and the rest can be reverted', async () => {
     const { execution, child } = await running();
     await stack.kube.delete(keyOf(child.metadata.name));
     const ended = await stack.ended(execution);
     const action = actionAt(ended, 0, 0, 0);
     expect(action?.phase).toBe('Failed');
-    // The last look may have come before the record went or after.
+    // The last poll may have happened before or after the execution was deleted.
     expect(['ExecutionDeleted', 'PlanCancelled']).toContain(action?.reason);
     const revert = await stack.ended(await stack.revert(ended));
     expect(revert.status?.phase).toBe('Succeeded');
@@ -321,7 +321,7 @@ describe('a nested plan that runs', () => {
     expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'False' });
   });
 
-  it('and was reverted by hand needs no undo any more', async () => {
+  it('that was reverted manually is not undone again', async () => {
     const { outer } = await twoPlans([call('first', 'by-hand')]);
     const ended = await stack.ended(await stack.execute(outer));
     await stack.ended(await stack.revert(await childOf(ended)));
@@ -331,7 +331,7 @@ describe('a nested plan that runs', () => {
   });
 });
 
-describe('plans that nest each other', () => {
+describe('chains of nested plans', () => {
   const chain = (plan: string, next: string) =>
     stack.workflow(plan, { actions: [nested('next', { name: next })] });
   const create = (name: string, workflow = name) =>
@@ -347,7 +347,7 @@ describe('plans that nest each other', () => {
       (plan) => condition(plan, 'Ready')?.status === status,
     );
 
-  it('are Invalid until the nested one is there, and keep it from being deleted', async () => {
+  it('are Invalid until the nested plan exists, and block its deletion', async () => {
     const stem = unique('late');
     await chain(`${stem}-a`, `${stem}-b`);
     await create(`${stem}-a`);
@@ -364,7 +364,7 @@ describe('plans that nest each other', () => {
     );
   });
 
-  it('are refused when they lead back, and Invalid when a workflow makes them [S3.58]', async () => {
+  it('are rejected if they form a cycle, and become Invalid if a workflow change creates one [S3.58]', async () => {
     const stem = unique('ring');
     await stack.simplePlan(`${stem}-c`, [call('call', stem)]);
     await chain(`${stem}-b`, `${stem}-c`);
@@ -390,18 +390,18 @@ describe('plans that nest each other', () => {
     expect(condition(await stack.getPlan(`${stem}-a`), 'Ready')?.message).toContain(
       `${stem}-a → ${stem}-b → ${stem}-c → ${stem}-a`,
     );
-    await expect(create(`${stem}-c2`, `${stem}-c`)).rejects.toThrow('a plan cannot be part of itself');
+    await expect(create(`${stem}-c2`, `${stem}-c`)).rejects.toThrow('a plan cannot contain itself');
     await stack.kube.patch(workflow, { spec: { actions: [call('call', stem)] } }, { kind: 'merge' });
     for (const name of ['a', 'b', 'c']) await ready(`${stem}-${name}`, 'True');
   });
 
   it(
-    'five deep run, six deep do not, whatever their names come from [S3.58]',
+    'run five levels deep but not six, even with names from parameters [S3.58]',
     { tags: ['nightly'] },
     async () => {
       const stem = unique('deep');
       const levels = [0, 1, 2, 3, 4, 5, 6];
-      // A name from a parameter of the execution: only the run itself can know.
+      // The name comes from an execution parameter, so the depth is known only at run time.
       for (const level of levels.slice(0, -1)) {
         await stack.simplePlan(
           `${stem}-${level}`,
@@ -428,7 +428,7 @@ describe('plans that nest each other', () => {
     },
   );
 
-  it('end where a parameter leads back to a plan that runs', async () => {
+  it('fail if a parameter refers back to a running plan', async () => {
     const stem = unique('loop');
     await stack.simplePlan(stem, [nested('self', { name: '{{ .params.next }}' })], {
       workflow: { parameters: [{ name: 'next' }] },
@@ -438,7 +438,7 @@ describe('plans that nest each other', () => {
   });
 });
 
-it('nobody can say that an execution is part of another but the bridge', async () => {
+it('only the bridge can mark an execution as nested in another', async () => {
   await stack.simplePlan('forged', [slow('forged')]);
   const execution = await stack.create<DRPlanExecution>({
     apiVersion: API_VERSION,

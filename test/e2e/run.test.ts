@@ -7,7 +7,7 @@ import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 
 let stack: Stack;
-/** For what admission refuses before the bridge can. */
+/** Admission is disabled here, for cases that it would reject before the bridge sees them. */
 let unreviewed: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
@@ -32,7 +32,7 @@ async function eventReasons(name: string): Promise<string[]> {
 }
 
 describe('an execution', () => {
-  it('runs again, whatever characters the plan holds', async () => {
+  it('can be rerun, whatever characters the plan contains', async () => {
     const odd = '<a href="x&y">\u2028\u2029\u007f\b\f\\ü😀 %26 &amp; {{ .Values.x }} $(date)</a>';
     await stack.simplePlan('odd', [
       {
@@ -92,7 +92,7 @@ describe('an execution', () => {
       snapshotRef: { digest: expect.any(String) },
     });
     expect(ended.metadata.labels).toMatchObject({ [LABELS.plan]: 'shop' });
-    // A moment after the terminal status it holds nothing any more, and a copy of it can be told.
+    // Shortly after the terminal status, the finalizer is removed and the stamp that identifies copies is set.
     const over = await poll(
       () => stack.get(ended),
       ({ metadata }) => metadata.finalizers === undefined,
@@ -143,7 +143,7 @@ describe('an execution', () => {
     );
   });
 
-  it('of a busy plan fails and names the holder; nothing queues [S5.4]', async () => {
+  it('of a busy plan fails and names the lock holder, instead of queuing [S5.4]', async () => {
     await unreviewed.simplePlan('busy', [http('slow', `${recorder.url}/busy?held`)]);
     const first = await unreviewed.execute('busy');
     await unreviewed.until(first, (now) => now.status?.phase === 'Running');
@@ -155,7 +155,7 @@ describe('an execution', () => {
     expect(recorder.of('/busy')).toHaveLength(1);
   });
 
-  it('created twice at once runs exactly once [S6.2]', async () => {
+  it('created twice concurrently runs exactly once [S6.2]', async () => {
     await unreviewed.simplePlan('race', [http('once', `${recorder.url}/race?held`)]);
     const both = await Promise.all([unreviewed.execute('race'), unreviewed.execute('race')]);
     await Promise.any(both.map((execution) => unreviewed.ended(execution)));
@@ -165,7 +165,7 @@ describe('an execution', () => {
     expect(recorder.of('/race')).toHaveLength(1);
   });
 
-  it('runs from its snapshot when plan and workflow are changed or deleted meanwhile [S5.3]', async () => {
+  it('runs from its snapshot if the plan and workflow are changed or deleted during the run [S5.3]', async () => {
     await unreviewed.simplePlan('snap', [
       http('slow', `${recorder.url}/snap-1?held`),
       http('next', `${recorder.url}/snap-2`),
@@ -192,7 +192,7 @@ describe('an execution', () => {
     expect(plan.status?.currentExecution).toBeUndefined();
   });
 
-  it('retries what may pass, counts the retries, and sends each definite attempt its own key [S3.6]', async () => {
+  it('retries transient failures, counts the retries, and uses a new key after each definite failure [S3.6]', async () => {
     await stack.simplePlan('retry', [
       http('flaky', `${recorder.url}/flaky?fail=2`, {
         retryPolicy: { limit: 3, interval: '100ms', backoffMultiplier: '1.5' },
@@ -205,7 +205,7 @@ describe('an execution', () => {
     expect(recorder.effects('/flaky')).toBe(3);
   });
 
-  it('fails after its last attempt with a message that says what happened', async () => {
+  it('fails after its last attempt with a message that gives the cause', async () => {
     await stack.simplePlan('down', [
       http('gslb', `${recorder.url}/gslb?status=503&body=maintenance`, {
         retryPolicy: { limit: 1, interval: '100ms' },
@@ -220,7 +220,7 @@ describe('an execution', () => {
     expect(failed?.outputs?.httpResponse).toMatchObject({ statusCode: 503 });
     expect(condition(ended, 'Succeeded')).toMatchObject({ status: 'False' });
     expect(condition(ended, 'Finished')).toMatchObject({ status: 'True' });
-    // A failed run leaves the plan ready for another try.
+    // A failed run leaves the plan Ready for another attempt.
     expect((await stack.getPlan('down')).status?.phase).toBe('Ready');
   });
 
@@ -235,7 +235,7 @@ describe('an execution', () => {
     expect(recorder.of('/again')).toHaveLength(2);
   });
 
-  it('created in one go with its plan and workflow waits until they are seen [S5.5]', async () => {
+  it('created together with its plan and workflow waits until the bridge has seen them [S5.5]', async () => {
     const created = await Promise.all(
       Array.from({ length: 10 }, async (_, index) => {
         const name = `at-once-${index}`;
@@ -253,7 +253,7 @@ describe('an execution', () => {
     expect(ended.map((execution) => execution.status?.message)).toEqual(Array(10).fill('1 stage completed'));
   });
 
-  it('runs workflows of a parallel stage at once, and the same workflow twice in a stage [S4.14]', async () => {
+  it('runs the workflows of a parallel stage concurrently, even the same workflow twice [S4.14]', async () => {
     await stack.workflow('twice', {
       parameters: [{ name: 'site' }],
       actions: [http('call', `${recorder.url}/twice/{{ .params.site }}?together=2`)],
@@ -278,7 +278,7 @@ describe('an execution', () => {
     expect(Date.parse(second?.startTime ?? '')).toBeLessThan(Date.parse(first?.completionTime ?? ''));
   });
 
-  it('evaluates conditions of actions over outputs, in both spellings [S2.7] [S4.7]', async () => {
+  it('evaluates action conditions on outputs, in both syntaxes [S2.7] [S4.7]', async () => {
     await stack.simplePlan('cond', [
       http('probe', `${recorder.url}/probe`),
       http('yes', `${recorder.url}/cond-yes`, { when: "{{ .outputs.probe.phase == 'Succeeded' }}" }),
@@ -312,7 +312,7 @@ describe('an execution', () => {
 });
 
 describe('revert', () => {
-  it('runs custom rollbacks in reverse, frees the plan for another run, and cannot be done twice [S5.21] [S5.45] [S5.47]', async () => {
+  it('runs custom rollbacks in reverse, makes the plan Ready again, and cannot be repeated [S5.21] [S5.45] [S5.47]', async () => {
     await unreviewed.simplePlan('back', [
       http('a', `${recorder.url}/back-a`, {
         rollback: { http: { url: `${recorder.url}/undo-a`, method: 'POST' } },
@@ -343,7 +343,7 @@ describe('revert', () => {
     expect(recorder.requests.filter((request) => request.path.startsWith('/undo-'))).toHaveLength(2);
   });
 
-  it('says what it could not undo [S5.49]', async () => {
+  it('reports what it could not undo [S5.49]', async () => {
     await stack.simplePlan('half', [http('plain', `${recorder.url}/half`)]);
     const execution = await stack.execute('half');
     await stack.ended(execution);
@@ -352,7 +352,7 @@ describe('revert', () => {
     expect(revert.status?.unreverted).toEqual(['0/0/0']);
   });
 
-  it('of a failed run undoes what was done [S5.45]', async () => {
+  it('of a failed run undoes the completed actions [S5.45]', async () => {
     await stack.simplePlan('partial', [
       http('a', `${recorder.url}/partial-a`, {
         rollback: { http: { url: `${recorder.url}/partial-undo`, method: 'POST' } },
@@ -367,7 +367,7 @@ describe('revert', () => {
   });
 });
 
-describe('a name made from the execution', () => {
+describe('a name derived from the execution name', () => {
   it('is the same when a rollback or a revert uses it', async () => {
     const manifest = `apiVersion: v1
 kind: ConfigMap
@@ -397,12 +397,12 @@ metadata: {name: "by-{{ .executionName }}"}
 
 describe('a large stage', () => {
   it(
-    'shows every action in status, although no step and no result carries them all [S6.8]',
+    'shows every action in status, although no single update or result contains them all [S6.8]',
     { tags: ['nightly'] },
     async () => {
       const actions = Array.from({ length: 300 }, (_, index) => ({
         ...http(`a${index}`, `${recorder.url}/large?body=${'x'.repeat(1200)}`),
-        // A graph of independent actions but for one, so that they run many at once.
+        // One dependency makes the workflow a graph, so the other actions run concurrently.
         ...(index === 299 && { dependsOn: ['a0'] }),
       }));
       await stack.simplePlan('large', actions);
@@ -419,7 +419,7 @@ describe('a large stage', () => {
 });
 
 describe('onFailure: Rollback', () => {
-  it('never says that it undid what it cannot know: a stage ended from outside', async () => {
+  it('does not report a full rollback if a stage was terminated externally', async () => {
     await stack.simplePlan(
       'blind',
       [http('a', `${recorder.url}/blind-a`), http('slow', `${recorder.url}/blind-slow?delay=15000`)],
@@ -434,12 +434,12 @@ describe('onFailure: Rollback', () => {
     expect(ended.status?.phase).toBe('Failed');
     expect(condition(ended, 'RolledBack')).toMatchObject({ status: 'False' });
     expect(condition(ended, 'RolledBack')?.message).toContain('stage "stage"');
-    // What status knew is still there, and what was under way is closed.
+    // Status keeps the known results, and the running action is marked as interrupted.
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Succeeded' });
     expect(actionAt(ended, 0, 0, 1)).toMatchObject({ phase: 'Failed', reason: 'Interrupted' });
   });
 
-  it('undoes what the run did, ends Failed, and says that it is rolled back [S4.13]', async () => {
+  it('undoes the run\'s changes, ends Failed, and reports the rollback [S4.13]', async () => {
     await stack.simplePlan(
       'saga',
       [

@@ -1,4 +1,7 @@
-/** Actions that name a site. Its worker may reach `localhost` by that name and the ordinary one may not, which tells them apart. */
+/**
+ * Actions that specify a site. Only the site's worker may connect to the name `localhost`, which distinguishes it from
+ * the default worker.
+ */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
@@ -26,7 +29,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** @returns kills it */
+/** @returns a function that kills the worker */
 async function startSiteWorker(site: string): Promise<() => void> {
   const paths = dataPaths(servers.dataDir);
   const port = await freePort();
@@ -65,7 +68,7 @@ const requests = (path: string, count: number) =>
     (all) => all.length >= count,
   );
 
-it('the workers of a site carry its actions out and undo them, and no others [S3.60]', async () => {
+it('a site\'s workers run and undo only the actions of that site [S3.60]', async () => {
   const name = unique('site');
   await startSiteWorker(name);
   const inside = recorder.url.replace('127.0.0.1', 'localhost');
@@ -80,7 +83,7 @@ it('the workers of a site carry its actions out and undo them, and no others [S3
   expect(['/near', '/far', '/undo'].map((path) => recorder.effects(path))).toEqual([1, 0, 1]);
 });
 
-it('an ordinary worker takes what nobody at the site has taken in time [S3.60]', async () => {
+it('a default worker runs an action that no site worker picked up in time [S3.60]', async () => {
   const site = { name: 'nowhere', fallbackAfter: '1s' };
   const manifest = 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: fallen-back }';
   const ended = await stack.ended(
@@ -95,7 +98,7 @@ it('an ordinary worker takes what nobody at the site has taken in time [S3.60]',
 });
 
 it.each([0, 1])(
-  'a site that is lost in an attempt, after %i refusals, hands on its key and its doubt [S3.60]',
+  'the fallback keeps the key and the unknown effect of an attempt lost at a site after %i failures [S3.60]',
   NIGHTLY,
   async (refusals) => {
     const name = unique('site');
@@ -113,7 +116,7 @@ it.each([0, 1])(
       phase: 'Failed',
       retryCount: refusals + 1,
     });
-    // The lost attempt is not counted, and no refusal after it gives a new key.
+    // The lost attempt is not counted, and no later failure produces a new key.
     const keys = recorder.of(path).map(({ key }) => key);
     expect(keys.slice(refusals)).toEqual(Array(3).fill(keys[refusals]));
     expect(recorder.effects(path)).toBe(refusals + 1);
@@ -121,7 +124,7 @@ it.each([0, 1])(
 );
 
 it(
-  'without a fallback a run says which site it waits for, and can be cancelled [S3.60]',
+  'without a fallback, a run reports which site it is waiting for, and can be cancelled [S3.60]',
   NIGHTLY,
   async () => {
     const execution = await execute(http('call', `${recorder.url}/never`, { site: { name: 'nowhere' } }));
@@ -145,7 +148,7 @@ it(
   },
 );
 
-it('a fallback that is no duration is refused [S3.60]', async () => {
+it('an invalid fallback duration is rejected [S3.60]', async () => {
   const action = http('call', recorder.url, { site: { name: 'north', fallbackAfter: '0s' } });
   await expect(execute(action)).rejects.toThrow('site.fallbackAfter: is "0s"; must be a duration from 1s');
 });

@@ -1,4 +1,4 @@
-/** What an operator is told before an upgrade: on the real servers, with the programs that run there. */
+/** Runs `upgrade --check` against real servers and running components. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { FoundProgram } from '../../client/cli/plan/upgrade/programs.js';
 import type { Judgement, Situation } from '../../client/cli/plan/upgrade/judge.js';
@@ -15,7 +15,7 @@ afterAll(() => stack.close());
 
 const wait: Action = { name: 'wait', type: 'Wait', wait: { duration: '10m' } };
 
-it('upgrade --check names programs, definitions and runs, and bars the way back while a run is live [S6.25]', async () => {
+it('upgrade --check lists components, CRDs and runs, and blocks a downgrade while a run is active [S6.25]', async () => {
   await stack.simplePlan('long', [wait]);
   const execution = await stack.execute('long');
   await stack.until(execution, (now) => actionAt(now, 0, 0, 0)?.phase === 'Running');
@@ -29,7 +29,7 @@ it('upgrade --check names programs, definitions and runs, and bars the way back 
   expect(found.definitions.map(({ state }) => state)).toEqual(found.definitions.map(() => 'same'));
   const seen = (program: FoundProgram['program']) => found.programs.find((one) => one.program === program);
   expect(seen('bridge')).toMatchObject({ where: 'Temporal', version, build: version });
-  // The command line knows what a worker of its own release calls its build.
+  // The CLI knows the build ID of a worker from its own release.
   expect(seen('worker')).toMatchObject({
     where: 'Temporal',
     version,
@@ -47,7 +47,7 @@ it('upgrade --check names programs, definitions and runs, and bars the way back 
   const back = await drover('upgrade', '--check', '--to', '0.0.9');
   expect(back.code, back.err).toBe(1);
   expect(back.out).toMatch(/PROGRAM[^]*DEFINITION[^]*RUNS OF BUILD/);
-  expect(back.out.trimEnd().split('\n').at(-1)).toMatch(/^not now: step "seals" of 0\.1\.0.*let them end/);
+  expect(back.out.trimEnd().split('\n').at(-1)).toMatch(/^not now: cannot downgrade past change "seals" of 0\.1\.0.*let them finish/);
 
   expect((await drover('cancel', execution.metadata.name, '-n', stack.namespace, '--yes')).code).toBe(0);
   await stack.ended(execution);

@@ -46,6 +46,6 @@ it('resolves to a bridge and a worker from the image of this version, with the k
 
 it('names the variable to set when the kubeconfig is not given', async () => {
   await expect(resolveConfig(undefined)).rejects.toThrow(
-    /DROVER_KUBECONFIG_FILE.*give the kubeconfig of your cluster/,
+    /DROVER_KUBECONFIG_FILE.*set it to the path of the kubeconfig for your cluster/,
   );
 });
