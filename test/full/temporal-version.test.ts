@@ -74,7 +74,7 @@ function startBridge(address: string): { waitForOutcome: () => Promise<string>; 
   const waitForOutcome = (): Promise<string> =>
     poll(
       () => Promise.resolve(output),
-      (text) => /bridge is ready|bridge has read all objects|cannot go on/.test(text),
+      (text) => /bridge is ready|bridge has synced its caches|cannot continue/.test(text),
     );
   return { waitForOutcome, exited };
 }
@@ -93,9 +93,9 @@ it('a new installation exits with the cause and the fix, and claims nothing', as
   }
 });
 
-it('an installation that already uses the server is warned, and starts', async () => {
+it('an installation that already uses the server logs a warning and starts', async () => {
   const bridge = startBridge(await startOldVersionProxy(servers.temporal));
   const output = await bridge.waitForOutcome();
   expect(output).toContain('this installation already uses it, so the bridge continues');
-  expect(output).not.toContain('cannot go on');
+  expect(output).not.toContain('cannot continue');
 });

@@ -18,12 +18,12 @@ const TIMEOUT_MS = 1_200_000;
 /** It has DR plans only, and this build cannot continue the runs that wait in it. */
 const FIRST_RELEASE = '0.1.0-078949f';
 
-/** The command lines of a release and of this build, for one new data directory. */
+/** Returns the CLIs of a release and of this build, for one new data directory. */
 async function openBuilds(release: Release): Promise<{ released: Cli; current: Cli }> {
   const { root } = await buildRelease(release);
   const dataDir = await mkdtemp(join(tmpdir(), 'upgrade-'));
   const progress = ({ message }: { message: string }) => void process.stderr.write(`${message}\n`);
-  // A release does not know every source of programs, and would spend minutes building its own copies.
+  // A release does not know every source of binaries, and would spend minutes building its own copies.
   const programs = await findPrograms({ names: [...programNames, 'rclone'], progress });
   const folders = Object.values(programs).map(({ path }) => dirname(path));
   const env = { ...(await ensureEngine({ progress })), PATH: [process.env.PATH, ...folders].join(delimiter) };
@@ -55,7 +55,7 @@ describe.each(UPGRADES)(
     }, TIMEOUT_MS);
     afterAll(() => current?.run('down'));
 
-    it('is reported as safe by upgrade --check, which tells the builds apart', () => {
+    it('is reported as safe by upgrade --check, which distinguishes the builds', () => {
       expect(check).toMatchObject({
         from: release.version,
         target: { version: packageVersion() },

@@ -1,6 +1,6 @@
 /**
- * The embedded default, on a data dir of its own beside the one all other tests use: durable, so that what
- * was written survives the death of every process.
+ * The local environment, in its own data directory next to the one that the other tests share. It is durable, so its
+ * data survives when every process is killed.
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -75,20 +75,20 @@ async function create(object: object): Promise<void> {
 }
 
 describe('up', () => {
-  it('ran beside another data dir, on ports of its own', () => {
+  it('runs next to another data directory, on its own ports', () => {
     const other = servers.endpoints;
     expect(result.endpoints.kubernetes).not.toBe(other.kubernetes);
     expect(result.endpoints.temporal).not.toBe(other.temporal);
   });
 
-  it('wrote down where everything is', async () => {
+  it('writes its endpoints to a file', async () => {
     const written: unknown = JSON.parse(await readFile(join(options.dataDir, 'endpoints.json'), 'utf8'));
     expect(written).toEqual(result.endpoints);
     expect(result.endpoints.pids.bridge).toBeNull();
     expect(result.endpoints.pids.worker).toBeTypeOf('number');
   });
 
-  it('started drover-server, with keys and tokens that only their owner reads, and told the worker of it', async () => {
+  it('starts drover-server with keys and tokens that only their owner can read, and configures the worker for it', async () => {
     const url = result.endpoints.server;
     const { server, logs } = dataPaths(options.dataDir);
     const modeOf = async (path: string): Promise<number> => (await stat(path)).mode & 0o777;
@@ -105,7 +105,7 @@ describe('up', () => {
     expect(await readFile(join(logs, 'worker.log'), 'utf8')).toContain(`server ${url} true`);
   });
 
-  it('lets the server ask the cluster who somebody is', async () => {
+  it('lets the server authenticate users against the cluster', async () => {
     const token = await kubectl('create', 'token', 'default', '--audience', 'drover-server');
     const bridge = (await readFile(dataPaths(options.dataDir).server.tokens.bridge, 'utf8')).trim();
     const url = `${result.endpoints.server}/state/v1/00000000-0000-4000-8000-000000000000`;
@@ -120,11 +120,11 @@ describe('up', () => {
     expect(await answer.text()).toContain('system:serviceaccount:default:default');
   });
 
-  it('reported the KUBECONFIG it ignores', () => {
+  it('reports that it ignores KUBECONFIG', () => {
     expect(notices.join()).toContain('KUBECONFIG=/somewhere/else is ignored');
   });
 
-  it('runs Jobs to the end their annotations say', { tags: ['nightly'] }, async () => {
+  it('runs Jobs to the result that their annotations specify', { tags: ['nightly'] }, async () => {
     await create(job('good', { 'sim.drover.dev/duration': '500ms', 'sim.drover.dev/message': 'all "well"' }));
     await create(job('bad', { 'sim.drover.dev/exit-code': '3' }));
     await create(job('stuck', { 'sim.drover.dev/hang': '1' }, { activeDeadlineSeconds: 2 }));
@@ -137,14 +137,14 @@ describe('up', () => {
     expect(await kubectl('get', 'pods', '-l', 'job-name=good', '-o', path)).toBe('all "well"');
   });
 
-  it('changes nothing when all is up', async () => {
+  it('changes nothing if everything is running', async () => {
     const again = await up(options);
     expect(again.started).toEqual([]);
     expect(again.endpoints).toEqual(result.endpoints);
   });
 
-  it('refuses to turn what is up into something else', async () => {
-    await expect(up({ ...options, ephemeral: true })).rejects.toThrow(/ephemeral, was asked for|drover down/);
+  it('rejects a change of mode while the environment is running', async () => {
+    await expect(up({ ...options, ephemeral: true })).rejects.toThrow(/ephemeral, was requested|drover down/);
   });
 });
 
@@ -164,16 +164,16 @@ describe('after kill -9', () => {
     expect((await status(options)).summary).toBe('up');
   }
   it.each(['apiserver', 'worker', 'server'] as const)(
-    '[F4] of %s, status says so, and up starts just that one again, on the same ports',
+    'of %s, status reports it, and up restarts only that process, on the same ports',
     healsAlone,
   );
   it.each(['etcd', 'controllerManager', 'scheduler', 'kwok', 'clusternet', 'temporal'] as const)(
-    '[F4] of %s, status says so, and up starts just that one again, on the same ports',
+    'of %s, status reports it, and up restarts only that process, on the same ports',
     { tags: ['nightly'] },
     healsAlone,
   );
 
-  it('of the worker, supervise starts it again by itself', { tags: ['nightly'] }, async () => {
+  it('of the worker, supervise restarts it automatically', { tags: ['nightly'] }, async () => {
     const controller = new AbortController();
     const watching = supervise({ ...options, signal: controller.signal, everyMs: 100 });
     const before = result.endpoints.pids.worker!;
@@ -189,31 +189,31 @@ describe('after kill -9', () => {
     expect(result.endpoints.pids.worker).not.toBe(before);
   });
 
-  it('of everything, the data is still there', { tags: ['nightly'] }, async () => {
+  it('of every process, the data is preserved', { tags: ['nightly'] }, async () => {
     await kubectl('create', 'configmap', 'precious', '--from-literal=a=b');
     for (const pid of Object.values(result.endpoints.pids)) if (pid !== null) process.kill(pid, 'SIGKILL');
     result = await up(options);
     expect(result.started).toHaveLength(9);
     expect(await kubectl('get', 'configmap', 'precious', '-o', 'jsonpath={.data.a}')).toBe('b');
     await create(job('afterwards', {}));
-    // Once this took longer than 30 s for a reason not found; the error shows what the cluster looked like.
+    // This can take longer than 30 s for an unknown reason, so the error includes the state of the cluster.
     const done = kubectl('wait', '--for=condition=Complete', 'job/afterwards', '--timeout=90s');
     await done.catch(async (error: unknown) => {
       const state = await kubectl('get', 'nodes,pods,leases', '--all-namespaces', '-o', 'yaml');
-      throw new Error(`the Job did not end; the cluster:\n${state}`, { cause: error });
+      throw new Error(`the Job did not finish; cluster state:\n${state}`, { cause: error });
     });
   });
 });
 
 describe('down', () => {
   it(
-    'ends every process, keeps the data, and leaves the other data dir alone',
+    'stops every process, keeps the data, and does not affect the other data directory',
     { tags: ['nightly'] },
     async () => {
       const pids = Object.values(result.endpoints.pids).filter((pid) => pid !== null);
       const { processes } = await down(options);
       expect(Object.values(processes)).toEqual(Array(9).fill('stopped'));
-      // Ended ones stay visible until this process, their parent, has been told.
+      // Exited processes stay visible until this process, their parent, reaps them.
       await expect.poll(() => pids.filter(exists)).toEqual([]);
       expect(existsSync(join(options.dataDir, 'endpoints.json'))).toBe(false);
       expect((await status(options)).summary).toBe('down');

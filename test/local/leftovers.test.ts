@@ -1,4 +1,4 @@
-/** A run of the tests that was cut short leaves nothing behind for longer than until the next one. */
+/** The leftovers of an interrupted test run are removed by the next run. */
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** A run with a server of its own. */
+/** Starts a fake test run with its own server. */
 async function startRun(): Promise<{ root: string; record: ProcessRecord }> {
   const root = await makeRoot(folder);
   const own = join(root, 'some', 'server');
@@ -36,7 +36,7 @@ async function startRun(): Promise<{ root: string; record: ProcessRecord }> {
   return { root, record };
 }
 
-it('servers and files of a run whose process is gone are removed, those of one that goes on are left alone', async () => {
+it('removes the servers and files of a test run whose process has exited, and keeps those of an active one', async () => {
   const [gone, going] = [await startRun(), await startRun()];
   const { stdout } = await promisify(execFile)(process.execPath, ['-p', 'process.pid']);
   await writeFile(join(gone.root, 'owner.json'), JSON.stringify({ pid: Number(stdout), identity: 'ended' }));

@@ -1,4 +1,4 @@
-/** A test that kills, freezes or changes parts of the stack, and fails, does not take the next one with it. */
+/** A failing test that kills, freezes or reconfigures parts of the stack must not affect the next test. */
 import { beforeAll, expect, it } from 'vitest';
 import { readEndpoints } from '../../local/endpoints.js';
 import { status } from '../../local/index.js';
@@ -8,7 +8,7 @@ import { servers } from '../support/servers.js';
 import { poll } from '../support/stack.js';
 
 const pids = async () => (await readEndpoints(dataPaths(servers.dataDir).endpoints))?.pids;
-/** What a program answers, or why it does not. */
+/** Returns the HTTP status of a component's metrics endpoint, or the error. */
 const answer = (program: 'bridge' | 'worker'): Promise<number | string> =>
   fetch(servers.endpoints.metrics[program] ?? '', { signal: AbortSignal.timeout(2000) }).then(
     ({ status: code }) => code,
@@ -26,9 +26,9 @@ beforeAll(async () => {
   expect(await answer('worker')).toMatch(/TimeoutError/);
 });
 
-it('all parts run again, and with the settings of the beginning', { tags: ['nightly'] }, async () => {
+it('all processes run again, with their initial settings', { tags: ['nightly'] }, async () => {
   await mend();
-  // What was connected to the API server connects again.
+  // Clients of the API server reconnect.
   const whole = await poll(
     () => status({ dataDir: servers.dataDir }),
     ({ summary }) => summary === 'up',

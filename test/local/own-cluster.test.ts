@@ -1,4 +1,4 @@
-/** `up` on a cluster of the user's: the stack's control plane stands for it. */
+/** `up` on a user's own cluster. The test stack's control plane plays that cluster. */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-it('starts nothing before it has asked, and nothing after a no', async () => {
+it('starts nothing before confirmation, or after it is declined', async () => {
   const crdDir = join(folder, 'crds');
   await mkdir(crdDir);
   await writeFile(
@@ -33,12 +33,12 @@ it('starts nothing before it has asked, and nothing after a no', async () => {
   const confirm = (): Promise<boolean> => Promise.resolve(false);
   await expect(
     up({ dataDir, kubeconfig: servers.kubeconfig, ephemeral: true, crdDir, confirm, progress }),
-  ).rejects.toThrow('not confirmed: applying the definitions beacons.refused.drover.dev');
+  ).rejects.toThrow('not confirmed: applying the CRDs beacons.refused.drover.dev');
   expect((await readState(dataPaths(dataDir).state))?.processes).toEqual({});
 });
 
 it.for([undefined, 'true'])(
-  'gives the worker DROVER_EGRESS_ALLOW_LOOPBACK as the user has it: %s',
+  'passes the user\'s DROVER_EGRESS_ALLOW_LOOPBACK to the worker: %s',
   async (allowed) => {
     vi.stubEnv('DROVER_EGRESS_ALLOW_LOOPBACK', allowed);
     const program = `

@@ -1,4 +1,4 @@
-/** What a new user meets when something is not as it should be: in words, once, and with nothing left behind. */
+/** Errors that a new user is likely to hit are reported clearly and once, and leave nothing behind. */
 import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -33,7 +33,7 @@ interface Ended {
   err: string;
 }
 
-/** @param onText is given all of standard error whenever there is more of it */
+/** @param onText called with all of standard error whenever it grows */
 function drover(
   args: string[],
   onText: (text: string, interrupt: () => void) => void = () => undefined,
@@ -52,8 +52,8 @@ function drover(
 const here = (...args: string[]): Promise<Ended> =>
   drover([...args, '--data-dir', servers.dataDir, '-n', stack.namespace]);
 
-describe('Ctrl-C in the middle of "up"', () => {
-  it('stops what was started, says so, and leaves nothing running [F24]', async () => {
+describe('Ctrl-C during "up"', () => {
+  it('stops the started processes, reports it, and leaves nothing running', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'drover-interrupted-'));
     try {
       let started: ProcessRecord[] = [];
@@ -68,10 +68,10 @@ describe('Ctrl-C in the middle of "up"', () => {
         });
       });
       expect(ended.code).toBe(130);
-      expect(ended.err).toMatch(/interrupted: stopping what was started/);
-      expect(ended.err).toMatch(/what it had started is stopped again: .*etcd/);
+      expect(ended.err).toMatch(/interrupted: stopping the processes that were started/);
+      expect(ended.err).toMatch(/stopped the processes that had been started: .*etcd/);
       expect(started.length).toBeGreaterThan(0);
-      // One that has ended has its number until the system has taken note of it.
+      // An exited process keeps its PID until it is reaped.
       const alive = () => Promise.all(started.map((record) => isAlive(record)));
       expect(await poll(alive, (states) => !states.includes(true), 5000)).not.toContain(true);
       expect(await status({ dataDir })).toMatchObject({ summary: 'down', processes: [] });
@@ -84,16 +84,16 @@ describe('Ctrl-C in the middle of "up"', () => {
 describe('"run"', () => {
   afterEach(mend);
 
-  it('names a misspelt parameter and a missing account before it asks [F24] [S2.5]', async () => {
+  it('reports a misspelled parameter and a missing ServiceAccount before it prompts [S2.5]', async () => {
     const { code, err } = await here('run', 'plain', '-p', 'targe=c');
-    // Nobody can be asked here.
+    // There is no terminal to prompt on.
     expect(code).toBe(4);
     expect(err).toContain("parameter \"targe\" is not used; did you mean \"target\"?");
-    expect(err).toMatch(/ServiceAccount "nobody-made-it", which the plan acts as, does not exist/);
+    expect(err).toMatch(/ServiceAccount "nobody-made-it", which the plan runs as, does not exist/);
   });
 
   it(
-    'need not be the first to name it: "validate --cluster" does, unless the files bring it [F24]',
+    'has its missing ServiceAccount reported earlier by "validate --cluster", unless the files define it',
     { tags: ['nightly'] },
     async () => {
       const folder = await mkdtemp(join(tmpdir(), 'drover-files-'));
@@ -120,11 +120,11 @@ describe('"run"', () => {
     },
   );
 
-  it('says that the bridge is away, in words [F24]', async () => {
+  it('reports clearly that the bridge is unavailable', async () => {
     await kill('bridge');
     const { code, err } = await here('run', 'plain', '--yes');
     expect(code).toBe(3);
-    expect(err).toMatch(/error: the bridge does not answer/);
-    expect(err).toMatch(/drover up" starts again what has died/);
+    expect(err).toMatch(/error: the bridge is not responding/);
+    expect(err).toMatch(/drover up" restarts processes that have exited/);
   });
 });

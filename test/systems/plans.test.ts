@@ -1,4 +1,4 @@
-/** DR plans from end to end: a run with its revert, and a run that outlives a crash. */
+/** DR plans end to end: a run with its revert, and a run that survives a crash. */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { heal, kill, mend } from '../support/parts.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
