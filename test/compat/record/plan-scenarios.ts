@@ -210,7 +210,8 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     await scripted.signal(`${run.handle.workflowId}/s0`, 'answer', answer);
     return run;
   },
-  /** A batch of two actions per cluster, in three clusters, two at a time. */ async perCluster(scripted) {
+  /** A batch of two actions per cluster, in three clusters, two at a time. */
+  async perCluster(scripted) {
     const clusters = ['a', 'b', 'c'].map((name) => ({ cluster: `ns/${name}`, clusterId: `id-${name}` }));
     const targets = { kind: 'clusters', clusters } as const;
     const spread = (name: string) => action(name, { type: 'Subscription', perCluster: { limit: 2 } });
