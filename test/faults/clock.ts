@@ -1,6 +1,6 @@
 /**
- * Loaded into a bridge or worker before all else: lets its clock jump. The file named by DROVER_FAULTS_CLOCK says by how
- * many milliseconds it is ahead; timers and the monotonic clock go on as they are, as with a real step.
+ * Preloaded into a bridge or worker to make its clock jump. The file named by DROVER_FAULTS_CLOCK holds the offset in
+ * milliseconds. Timers and the monotonic clock are unaffected, as in a real clock step.
  */
 import { readFileSync } from 'node:fs';
 

@@ -1,4 +1,4 @@
-/** The terminal of a session: lines with the seconds since it began, and a signal that aborts when somebody interrupts it. */
+/** Returns a logger that prefixes lines with the elapsed seconds, and a signal that aborts on SIGINT or SIGTERM. */
 export function openConsole(): { begun: number; log: (line: string) => void; signal: AbortSignal } {
   const begun = Date.now();
   const abort = new AbortController();

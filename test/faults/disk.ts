@@ -7,9 +7,9 @@ const SIZE = '1g';
 const CHUNK = Buffer.alloc(1 << 20);
 
 /**
- * Puts a small file system of its own over a directory, so that filling it harms nobody else.
+ * Mounts a small tmpfs over a directory, so that filling it affects nothing else.
  *
- * @returns by which it is taken away again; undefined where that is not allowed
+ * @returns a function that unmounts it, or undefined if the user is not allowed to mount
  */
 export function mountSmallDisk(directory: string): (() => void) | undefined {
   const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${SIZE}`, 'tmpfs', directory]);
@@ -19,7 +19,7 @@ export function mountSmallDisk(directory: string): (() => void) | undefined {
   };
 }
 
-/** Writes until nothing more fits, and takes it away after a while. */
+/** Fills the disk, and frees the space after `ms` milliseconds. */
 export async function fillDisk(directory: string, ms: number): Promise<void> {
   const path = join(directory, 'filler');
   const file = await open(path, 'w');

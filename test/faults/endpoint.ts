@@ -1,8 +1,7 @@
 /**
- * The endpoint outside of everything under test. It does what a careful server does: an effect once for each
- * idempotency key; and it remembers every request, so that an effect that was asked for twice is seen. What stands in
- * front of it answers 503 once after each request that got no answer, or has none yet: that must not be taken for the
- * endpoint's own word.
+ * The target of HTTP actions, outside the system under test. It applies one effect per idempotency key and records
+ * every request, so that duplicates are detected. It also simulates a load balancer that returns 503 once after each
+ * unanswered request. Drover must not treat that 503 as a response from the endpoint itself.
  */
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -10,24 +9,24 @@ import type { AddressInfo } from 'node:net';
 import { journeyOf } from './boundaries.js';
 import type { Referee } from './boundaries.js';
 
-/** A header whose value stands in every answer. */
+/** A header whose value is echoed in every response. */
 export const ECHOED_HEADER = 'x-token';
 
 export interface Endpoint {
   url: string;
-  /** Keys that reached a path, each once, in the order of their coming. */
+  /** The distinct idempotency keys that a path received, in order of arrival. */
   keys(path: string): string[];
-  /** Requests that reached a path. */
+  /** The number of requests that a path received. */
   hits(path: string): number;
-  /** Paths of a journey that were reached. */
+  /** The paths of a scenario that received requests. */
   paths(journey: string): string[];
   close(): Promise<void>;
 }
 
-/** Starts it. `?delay=500` answers later, `?status=400` otherwise. */
+/** Starts the endpoint. `?delay=500` delays the response, and `?status=400` sets its status. */
 export async function startEndpoint(referee: Referee): Promise<Endpoint> {
   const requests: { path: string; key: string }[] = [];
-  /** Paths whose last request has reached the endpoint and has no answer. */
+  /** Paths whose last request arrived but got no response. */
   const unanswered = new Set<string>();
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {

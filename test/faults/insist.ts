@@ -3,7 +3,7 @@ import { isAlreadyExists, isRetryable, KubeError } from '../../kube/error.js';
 
 const MAX_MS = 180_000;
 
-/** Tries until the API server takes it: it is killed every now and then, and so is the bridge that admits. */
+/** Retries until the API server accepts a request, because faults kill it and the bridge that serves admission. */
 export async function insist<T>(work: () => Promise<T>): Promise<T> {
   const end = Date.now() + MAX_MS;
   const seen = new Map<string, number>();
@@ -17,14 +17,14 @@ export async function insist<T>(work: () => Promise<T>): Promise<T> {
       if (!passes) throw error;
       if (Date.now() > end) {
         const times = [...seen].map(([message, count]) => `${count} times: ${message}`).join('; ');
-        throw new Error(`not within ${MAX_MS / 1000} s; ${times}`, { cause: error });
+        throw new Error(`still failing after ${MAX_MS / 1000} s; ${times}`, { cause: error });
       }
       await sleep(300);
     }
   }
 }
 
-/** Creates something that nobody else creates: an answer that got lost is no reason to fail. */
+/** Creates an object with retries. AlreadyExists counts as success, because an earlier response may have been lost. */
 export async function insistOnCreating(create: () => Promise<unknown>): Promise<void> {
   await insist(async () => {
     try {

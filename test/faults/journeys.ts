@@ -1,4 +1,4 @@
-/** Runs one plan through its life while faults strike, and checks what is left. */
+/** Runs one plan through its lifecycle while faults are injected, and checks the result. */
 import { pollFor } from '../support/poll.js';
 import { hasEffects } from '../../api/plan/undo/effects.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
@@ -18,7 +18,7 @@ import type { JourneyKind } from './plans.js';
 import type { Plant } from './plant.js';
 import { checkSecrecy, FOREIGN_NAMESPACE } from './tenant.js';
 
-/** What status says of an action, by its name. */
+/** Finds an action's status by name. */
 const actionIn = ({ status }: DRPlanExecution, action: string): ActionStatus | undefined =>
   (status?.stageStatuses ?? [])
     .flatMap(({ workflowExecutions }) => workflowExecutions ?? [])
@@ -33,14 +33,14 @@ export interface Surroundings {
 }
 
 const NAMESPACE = 'faults';
-/** However many faults strike a run, it ends in so much time. */
+/** The time limit for a run, regardless of how many faults hit it. */
 const RUN_MS = 600_000;
-/** So long a run waits to be acted upon from outside after its first effect. */
+/** How long after its first effect a run waits for an external operation, before the scenario performs it. */
 const LAST_CALL_MS = 8_000;
-/** A watch that was broken is back by then. */
+/** The time for a broken watch to recover. */
 const SEEN_MS = 60_000;
 
-/** Takes a plan of a kind through its life. */
+/** Runs a scenario of the given kind and reports its violations. */
 export async function travel(
   kind: JourneyKind,
   id: string,
@@ -82,25 +82,25 @@ export async function travel(
   const watched = (name: string): DRPlanExecution | undefined =>
     objects.get<DRPlanExecution>('DRPlanExecution', name);
 
-  /** Waits for the end of an execution, and checks all that must hold from that moment on. */
+  /** Waits for an execution to finish, and checks the invariants that must hold from then on. */
   async function ended(
     name: string,
     phase?: string,
     run?: 'COMPLETED' | 'TERMINATED',
   ): Promise<DRPlanExecution> {
     await pollFor(
-      () => `execution ${name} has ended: ${JSON.stringify(watched(name)?.status)}`,
+      () => `execution ${name} has finished: ${JSON.stringify(watched(name)?.status)}`,
       () => (isTerminalExecution(watched(name)?.status?.phase) ? true : undefined),
       RUN_MS,
     );
     const found = await insist(() =>
       kube.get<DRPlanExecution>({ ...DR, kind: 'DRPlanExecution', namespace: NAMESPACE, name }),
     );
-    if (found === undefined) throw new Error(`execution ${name} is gone`);
+    if (found === undefined) throw new Error(`execution ${name} no longer exists`);
     if (phase !== undefined && found.status?.phase !== phase) {
       throw new Error(`${name} is ${found.status?.phase} instead of ${phase}: ${found.status?.message}`);
     }
-    // One that was refused has never had the plan nor a run.
+    // A rejected execution never held the plan's lock and has no run.
     if (found.status?.temporal === undefined) return found;
     await checkPlan(plant, id, found.metadata.uid ?? '', found.status.phase ?? '', report);
     await checkRun(plant, found, report, run);
@@ -115,17 +115,17 @@ export async function travel(
     return ended(`${id}-r`, 'Succeeded');
   }
 
-  /** The one Job of the journey; its name has the execution's at its front. */
+  /** The scenario's Jobs, of which there should be one. A Job's name begins with the execution's name. */
   const jobs = (): string[] => objects.names('Job', `${id}-`);
 
-  /** What has happened is seen later by a watch that was broken a moment ago. */
+  /** Waits for a condition, because a watch that was just broken delivers changes late. */
   const seen = (look: () => boolean): Promise<unknown> =>
-    pollFor('it is seen', () => look() || undefined, SEEN_MS).catch(() => undefined);
+    pollFor('the change is observed', () => look() || undefined, SEEN_MS).catch(() => undefined);
 
   async function once(of: WatchedKind, name: string): Promise<void> {
     await seen(() => objects.life(of, name).uids.length > 0);
     const { uids } = objects.life(of, name);
-    if (uids.length !== 1) report(`${of} ${name} was made ${uids.length} times`);
+    if (uids.length !== 1) report(`${of} ${name} was created ${uids.length} times`);
   }
   async function contents(name: string, expected: readonly string[]): Promise<void> {
     const sites = (): string[] =>
@@ -136,26 +136,26 @@ export async function travel(
     }
   }
   const gone = (of: WatchedKind, name: string): Promise<void> =>
-    pollFor(`${of} ${name} is gone`, () => (objects.life(of, name).exists ? undefined : true), 300_000).then(
+    pollFor(`${of} ${name} is deleted`, () => (objects.life(of, name).exists ? undefined : true), 300_000).then(
       () => undefined,
     );
   const jobRuns = (): Promise<true> =>
     pollFor(
-      () => `the Job of ${id} is there: ${JSON.stringify(watched(`${id}-x`)?.status)}`,
+      () => `the Job of ${id} exists: ${JSON.stringify(watched(`${id}-x`)?.status)}`,
       () => (jobs().length > 0 ? true : undefined),
       RUN_MS,
     );
   async function oneJob(): Promise<void> {
     await seen(() => jobs().length > 0);
     const names = jobs();
-    if (names.length !== 1) report(`${names.length} Jobs were made: ${names.join(', ')}`);
+    if (names.length !== 1) report(`${names.length} Jobs were created: ${names.join(', ')}`);
     for (const name of names) {
       await once('Job', name);
       await gone('Job', name);
     }
   }
 
-  /** Waits until somebody has acted upon the run from outside; who waits for too long does it. */
+  /** Waits for the injector to perform an external operation on the run, and performs it if that takes too long. */
   async function actedUpon(act: OutsideAct): Promise<void> {
     const name = `${id}-x`;
     const workflowId = (): string | undefined => {
@@ -177,12 +177,12 @@ export async function travel(
       `${act} of ${id}`,
       async () => {
         if (isDone) return true;
-        // Somebody is at it once the target is taken.
+        // If the target is no longer registered, the injector is performing the operation.
         if (Date.now() < late || !outside.delete(id)) return undefined;
         return actFromOutside(plant.temporal, workflowId() ?? '', act).then(
           () => true,
           () => {
-            // Temporal was away: it is still to be done.
+            // Temporal was unavailable, so register the target again.
             outside.set(id, { act, workflowId, done });
             return undefined;
           },
@@ -192,7 +192,7 @@ export async function travel(
     );
   }
 
-  /** A run that was ended from outside while its Job hung: all of it that acted has stopped, and can be undone. */
+  /** Checks a run that was ended externally while its Job hung: all its actions have stopped and can be undone. */
   async function endedFromOutside(
     phase: string,
     reason: string,
@@ -204,19 +204,22 @@ export async function travel(
     }
     const opened = endpoint.keys(`/${id}/open`).length > 0;
     const canUndo = hasEffects(found.status?.stageStatuses, found.status?.undone);
-    if (opened && !canUndo) report(`nothing to undo is known: ${JSON.stringify(found.status)}`);
+    if (opened && !canUndo) report(`the status records no effect to undo: ${JSON.stringify(found.status)}`);
     if (canUndo) await revert(`${id}-x`);
     const names = jobs();
-    if (names.length > 1) report(`${names.length} Jobs were made: ${names.join(', ')}`);
+    if (names.length > 1) report(`${names.length} Jobs were created: ${names.join(', ')}`);
     for (const name of names) {
       await once('Job', name);
       await gone('Job', name);
     }
     checkEffects(endpoint, id, opened ? ['open', 'close'] : canUndo ? ['close'] : [], report);
-    if (objects.life('ConfigMap', `${id}-new`).uids.length > 0) report('an action began after the end');
+    if (objects.life('ConfigMap', `${id}-new`).uids.length > 0) report('an action started after the run ended');
   }
 
-  /** Deletes what was run. Its prior states go with it; its snapshots stay until a sweep finds them unused. */
+  /**
+   * Deletes the executions, and waits for their prior states to be deleted. Snapshots remain until the sweep removes
+   * them.
+   */
   async function clear(): Promise<void> {
     const names = objects.names('DRPlanExecution', `${id}-`);
     for (const name of names) {
@@ -231,7 +234,7 @@ export async function travel(
   await prepare();
   await Promise.all([
     start(`${id}-x`, {}),
-    // Both want the plan at the same time.
+    // Two executions compete for the plan's lock.
     ...(kind === 'rivals' ? [start(`${id}-y`, {})] : []),
   ]);
   switch (kind) {
@@ -264,7 +267,7 @@ export async function travel(
     case 'rivals': {
       const both = await Promise.all([ended(`${id}-x`), ended(`${id}-y`)]);
       const phases = both.map(({ status }) => status?.phase).sort();
-      if (phases.join() !== 'Failed,Succeeded') report(`of two rivals one must win: ${phases.join(', ')}`);
+      if (phases.join() !== 'Failed,Succeeded') report(`exactly one of two competing executions must succeed: ${phases.join(', ')}`);
       checkEffects(endpoint, id, ['open'], report);
       await once('ConfigMap', `${id}-new`);
       break;
@@ -272,14 +275,14 @@ export async function travel(
     case 'trespass': {
       const found = await ended(`${id}-x`);
       const { phase, message } = found.status ?? {};
-      if (phase !== 'Failed') report(`what its account may not do is ${phase} and not Failed: ${message}`);
+      if (phase !== 'Failed') report(`the run with a forbidden action is ${phase} instead of Failed: ${message}`);
       const { reason, effect } = actionIn(found, 'trespass') ?? {};
-      if (reason !== 'Forbidden') report(`the action without a right ended with ${reason}, not Forbidden`);
-      if (effect === 'Done') report('the action without a right is said to have had its effect');
+      if (reason !== 'Forbidden') report(`the forbidden action ended with ${reason} instead of Forbidden`);
+      if (effect === 'Done') report('the forbidden action is reported as having had an effect');
       checkEffects(endpoint, id, ['open'], report);
       const away = { apiVersion: 'v1', kind: 'ConfigMap', namespace: FOREIGN_NAMESPACE, name: `${id}-away` };
       if ((await insist(() => kube.get(away))) !== undefined)
-        report(`an action did what its account may not do: it made ConfigMap ${away.namespace}/${away.name}`);
+        report(`an action exceeded its permissions: it created ConfigMap ${away.namespace}/${away.name}`);
       break;
     }
     case 'cancel': {
@@ -296,7 +299,7 @@ export async function travel(
       checkEffects(endpoint, id, ['open'], report);
       await revert(`${id}-x`);
       checkEffects(endpoint, id, ['open', 'close'], report);
-      if (objects.life('ConfigMap', `${id}-new`).uids.length > 0) report('an action began after the cancel');
+      if (objects.life('ConfigMap', `${id}-new`).uids.length > 0) report('an action started after the cancellation');
       break;
     }
     case 'delete': {
@@ -308,20 +311,20 @@ export async function travel(
           .then(() => undefined),
       );
       await pollFor(
-        () => `execution ${id}-x is gone: ${JSON.stringify(watched(`${id}-x`))}`,
+        () => `execution ${id}-x is deleted: ${JSON.stringify(watched(`${id}-x`))}`,
         () => (objects.life('DRPlanExecution', `${id}-x`).exists ? undefined : true),
         RUN_MS,
       );
       await oneJob();
       checkEffects(endpoint, id, ['open'], report);
       await pollFor(
-        () => `plan ${id} is free: ${JSON.stringify(objects.get<DRPlan>('DRPlan', id)?.status)}`,
+        () => `plan ${id} is unlocked: ${JSON.stringify(objects.get<DRPlan>('DRPlan', id)?.status)}`,
         () => (objects.get<DRPlan>('DRPlan', id)?.status?.currentExecution === undefined ? true : undefined),
         300_000,
       );
       await checkPlan(plant, id, uid, 'Cancelled', report);
       if (objects.life('ConfigMap', `${id}-new`).uids.length > 0)
-        report('an action began after the deletion');
+        report('an action started after the deletion');
       break;
     }
     case 'terminate':
@@ -345,7 +348,7 @@ export async function travel(
       );
       await actedUpon(kind);
       const found = await ended(`${id}-x`);
-      if (found.status?.temporal?.runId === first) report('the run that was reset is not followed');
+      if (found.status?.temporal?.runId === first) report('the status does not follow the reset run');
       if (found.status?.phase !== 'Succeeded') {
         report(`the run that was reset is ${found.status?.phase}: ${found.status?.message}`);
       }

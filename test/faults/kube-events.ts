@@ -1,10 +1,9 @@
-/** Tells from a request to the API server which boundary it passes. */
+/** Determines which boundary a request to the API server crosses. */
 import { FINALIZERS } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { journeyOf } from './boundaries.js';
 import type { Boundary } from './boundaries.js';
 
-/** A request, as far as it matters here. */
 export interface KubeRequest {
   method: string;
   path: string;
@@ -18,7 +17,6 @@ interface Operation {
   value?: unknown;
 }
 
-/** What a request passes, if anything. */
 export interface KubeEvent {
   boundary: Boundary;
   journey: string;
@@ -26,7 +24,7 @@ export interface KubeEvent {
 
 const DR = '/apis/dr.bkbcs.tencent.com/v1alpha1/';
 
-/** Reads a request of a bridge or worker. */
+/** Classifies a request from a bridge or worker. Returns undefined if it crosses no boundary. */
 export function kubeEvent(role: 'bridge' | 'worker', request: KubeRequest): KubeEvent | undefined {
   if (request.method === 'GET' || request.query.get('dryRun') !== null) return undefined;
   const boundary = role === 'bridge' ? ofBridge(request) : ofWorker(request);
@@ -73,7 +71,7 @@ function ofWorker({ method, path }: KubeRequest): Boundary | undefined {
   return 'effect-object';
 }
 
-/** Kinds that the journeys' actions write. */
+/** The resources that the scenarios' actions write. */
 const KINDS = new Set(['secrets', 'jobs', 'configmaps', 'localizations', 'subscriptions']);
 
 function operationsIn(body: string): Operation[] {

@@ -1,6 +1,6 @@
 /**
- * Stands between one bridge or worker and the API server. It knows the boundaries by the requests that pass, and can
- * answer in the server's place, cut what it forwards, and tamper with watches.
+ * A proxy between one bridge or worker and the API server. It recognizes boundaries in the requests, and can return
+ * errors, cut connections and tamper with watches.
  */
 import { createServer, request as plainRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -13,7 +13,7 @@ import { PASS } from './boundaries.js';
 import { tamperWatch } from './watch-faults.js';
 import type { WatchFault } from './watch-faults.js';
 
-/** Who the proxy speaks as to the API server. */
+/** The API server, and the credentials that the proxy uses for it. */
 export interface Upstream {
   server: string;
   ca: string;
@@ -21,19 +21,18 @@ export interface Upstream {
   key: string;
 }
 
-/** What goes wrong with any request, not only at a boundary, for a time. */
+/** A period in which any request can fail, not only those at a boundary. */
 export interface Weather {
   until: number;
-  /** Share of the requests that are hit. */
+  /** The fraction of requests that fail. */
   share: number;
   ruling: Ruling;
 }
 
 export interface KubeProxy {
   url: string;
-  /** Sets what goes wrong with all requests for a time. */
   weather(weather: Weather | undefined): void;
-  /** Strikes every open watch; gives how many there were. */
+  /** Injects a fault into every open watch, and returns their number. */
   strikeWatches(fault: WatchFault): number;
   close(): Promise<void>;
 }
@@ -46,7 +45,7 @@ export interface KubeProxyOptions {
   random: () => number;
 }
 
-/** Starts a proxy on a free port of the loopback. */
+/** Starts a proxy on a free loopback port. */
 export async function startKubeProxy(options: KubeProxyOptions): Promise<KubeProxy> {
   const { role, source, upstream, referee } = options;
   const agent = new Agent({
@@ -105,7 +104,7 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
     if (!(await pass('before'))) return;
     const response = await forward(incoming, body);
     const answer = await readAll(response);
-    // What was refused has had no effect: nothing has passed.
+    // A rejected request had no effect, so it did not cross the boundary.
     const isDone = (response.statusCode ?? 500) < 300;
     if (isDone && !(await pass('after'))) return;
     outgoing.writeHead(response.statusCode ?? 502, withoutHop(response.headers));
@@ -136,7 +135,7 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
 
   const server = createServer((incoming, outgoing) => {
     handle(incoming, outgoing).catch(() => {
-      // The API server is gone or has broken off: so does this.
+      // The API server is down or closed the connection, so close the client's too.
       incoming.socket.destroy();
     });
   });
@@ -168,7 +167,7 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
   };
 }
 
-/** Whether it goes on. */
+/** Applies a decision, and returns whether to continue with the request. */
 function obey(ruling: Ruling, outgoing: ServerResponse): boolean {
   switch (ruling.kind) {
     case 'pass':

@@ -32,7 +32,7 @@ const root = options.dataDir === undefined ? await makeRoot() : undefined;
 const dataDir = options.dataDir ?? join(root ?? '', 'data');
 await mkdir(dataDir, { recursive: true });
 const unmount = mountSmallDisk(dataDir);
-if (unmount === undefined) log('the disk is not filled: this user may not mount a small one');
+if (unmount === undefined) log('skipping disk-full faults: this user is not allowed to mount a tmpfs');
 const outcome = await runSession({ ...options, dataDir, disk: unmount !== undefined }, log, signal).finally(
   () => unmount?.(),
 );
@@ -42,23 +42,23 @@ const { struck, missed, violations, journeys, pieces, notes } = outcome;
 process.stdout.write(`\n${tables(struck)}\n\n`);
 for (const note of notes) process.stdout.write(`note: ${note}\n`);
 for (const { boundary, side, strike } of missed) {
-  process.stdout.write(`found nothing to strike: ${JSON.stringify(strike)} ${side} ${boundary}\n`);
+  process.stdout.write(`not injected: ${JSON.stringify(strike)} ${side} ${boundary}\n`);
 }
 for (const violation of violations) process.stdout.write(`VIOLATION ${violation}\n`);
 process.stdout.write(
-  `\n${struck.length} faults struck ${journeys} plans in ${Math.round((Date.now() - begun) / 1000)} s: ${violations.length} violations (seed ${options.seed})\n`,
+  `\n${struck.length} faults injected into ${journeys} plans in ${Math.round((Date.now() - begun) / 1000)} s: ${violations.length} violations (seed ${options.seed})\n`,
 );
-// A long session is one that has struck everywhere.
+// A long session must kill every process at every boundary.
 const empty = isLong({ count: options.faults, only: options.only }) ? emptyCells(struck) : [];
-for (const { boundary, role } of empty) process.stdout.write(`NEVER STRUCK ${boundary}×${role}\n`);
-if (pieces.length > 0) process.stdout.write(`\nset pieces played: ${pieces.join(', ')}\n`);
+for (const { boundary, role } of empty) process.stdout.write(`NOT COVERED ${boundary}×${role}\n`);
+if (pieces.length > 0) process.stdout.write(`\nscripted scenarios run: ${pieces.join(', ')}\n`);
 const failed = violations.length > 0 || struck.length + pieces.length === 0 || empty.length > 0;
 if (options.report !== undefined) {
   await writeReport(options.report, {
     struck: struck.length + pieces.length,
     violations,
-    missing: empty.map(({ boundary, role }) => `${boundary} × ${role} was never struck`),
+    missing: empty.map(({ boundary, role }) => `${boundary} × ${role} was not covered`),
   });
 }
-// 1: something was wrong. 3: too little was struck to say so.
+// Exit code 1 means violations, and 3 means too few faults were injected for a result.
 process.exit(violations.length > 0 ? 1 : failed ? 3 : 0);

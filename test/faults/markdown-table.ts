@@ -1,4 +1,4 @@
-/** A table as the pages of the manual have it, and readable on a terminal. The first row is the head. */
+/** Formats a Markdown table that is also readable in a terminal. The first row is the header. */
 export function markdownTable([head = [], ...rows]: readonly (readonly string[])[]): string {
   const widths = head.map((title, index) =>
     Math.max(3, title.length, ...rows.map((row) => row[index]?.length ?? 0)),

@@ -1,4 +1,4 @@
-/** Sees every change of the objects that journeys make, from beside: what existed when, under which uid, with what in it. */
+/** Watches the objects that scenarios create, and records the UIDs and contents that each name had. */
 import { API_VERSION } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createInformer } from '../../kube/informer.js';
@@ -17,11 +17,11 @@ export const WATCHED = {
 } as const;
 export type WatchedKind = keyof typeof WATCHED;
 
-/** The life of everything that had one name. */
+/** The history of all objects that had one name. */
 export interface Life {
-  /** Every object that ever had the name, in order. */
+  /** The UID of every object that had the name, in order. */
   uids: string[];
-  /** What its content was, in order, without repetitions. */
+  /** The successive contents, without consecutive duplicates. */
   contents: string[];
   exists: boolean;
 }
@@ -29,13 +29,13 @@ export interface Life {
 export interface Objects {
   life(kind: WatchedKind, name: string): Life;
   get<T>(kind: WatchedKind, name: string): T | undefined;
-  /** All that exist now or existed and whose name begins with the prefix. */
+  /** The names that begin with the prefix, including those of deleted objects. */
   names(kind: WatchedKind, prefix: string): string[];
   onChange(kind: WatchedKind, handler: (change: Change<Cacheable>) => void): void;
   close(): Promise<void>;
 }
 
-/** Begins to watch. Names are unique over all namespaces here. */
+/** Starts the watches. Names must be unique across namespaces. */
 export async function watchObjects(kube: KubeClient): Promise<Objects> {
   const abort = new AbortController();
   const lives = new Map<string, Life>();
@@ -83,7 +83,7 @@ function lifeOf(lives: Map<string, Life>, kind: string, name: string): Life {
   return life;
 }
 
-/** What of an object tells whether it was changed by an action. */
+/** Serializes the part of an object that actions change. */
 function contentOf(kind: WatchedKind, object: Cacheable): string {
   const { data, spec } = object as KubeObject & { data?: unknown; spec?: unknown };
   switch (kind) {

@@ -11,75 +11,74 @@ import type { JourneyKind } from './plans.js';
 import { SET_PIECES } from './set-piece.js';
 import type { SetPiece } from './set-piece.js';
 
-/** One cell of the table, or one act from outside. */
+/** One combination of boundary and process, or one external operation. */
 export type Only = { boundary: Boundary; role: Role } | { act: OutsideAct };
 
-/** What a session is told. */
 export interface SessionOptions {
   seed: number;
   faults: number;
   only?: Only;
-  /** Plans in flight at once. */
+  /** The number of concurrent scenarios. */
   journeys: number;
-  /** Set pieces to play first; absent: all of them in a long session, else none. */
+  /** Scripted scenarios to run first. Default: all of them in a long session, otherwise none. */
   pieces?: SetPiece[];
-  /** Kinds of plans; absent: what passes the boundaries that are struck. */
+  /** Scenario kinds. Default: those that cross the boundaries of the pending faults. */
   kinds?: JourneyKind[];
-  /** Bridges and workers. */
+  /** The number of bridges and of workers. */
   replicas: number;
-  /** No fault strikes after so many seconds. */
+  /** No faults are injected after this many seconds. */
   seconds: number;
-  /** How long what is stopped stands still, in seconds. */
+  /** How long a process stays stopped after SIGSTOP, in seconds. */
   pause: number;
-  /** Data directory; absent = a temporary one. It is removed at the end. */
+  /** The data directory, which is removed at the end. Default: a temporary one. */
   dataDir?: string;
-  /** File for the counts, for `npm test`. */
+  /** A file for the JSON report, which `npm test` reads. */
   report?: string;
 }
 
 const only = valueType(
-  'cell or act',
-  `BOUNDARY×PROCESS (an "x" will do) with a boundary of ${boundaryNames.join(', ')} and a process of ${ROLES.join(', ')}, or one of ${OUTSIDE_ACTS.join(', ')}`,
+  'combination or operation',
+  `BOUNDARY×PROCESS ("x" also works) with a boundary of ${boundaryNames.join(', ')} and a process of ${ROLES.join(', ')}, or one of ${OUTSIDE_ACTS.join(', ')}`,
   readOnly,
 );
 
 const OPTIONS = {
   ...group('Faults', {
     seed: setting(count({ min: 0 }), '1', {
-      means: 'what one seed has struck, the same seed strikes again',
+      means: 'the same seed produces the same fault schedule',
     }),
-    faults: setting(count({ min: 0 }), '330', { means: 'faults in all' }),
-    only: optional(only, { means: 'one cell, such as lock×bridge, or one act on a run from outside' }),
+    faults: setting(count({ min: 0 }), '330', { means: 'total number of faults' }),
+    only: optional(only, { means: 'one boundary and process, such as lock×bridge, or one external operation on a run' }),
     piece: optional(listOf(oneOf(...SET_PIECES)), {
-      means: 'set pieces to play first',
-      otherwise: 'all in a session that strikes every cell',
+      means: 'scripted scenarios to run first',
+      otherwise: 'all of them in a session that covers every boundary and process',
     }),
-    seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
-    pause: setting(count(), '30', { means: 'seconds that a stopped process stands still' }),
+    seconds: setting(count(), '3600', { means: 'stop injecting faults after this many seconds' }),
+    pause: setting(count(), '30', { means: 'seconds that a process stays stopped after SIGSTOP' }),
   }),
-  ...group('Plans and programs', {
+  ...group('Plans and components', {
     kind: optional(listOf(oneOf(...ORDINARY_KINDS)), {
       means: 'only plans of these kinds',
-      otherwise: 'what passes the boundaries that are struck',
+      otherwise: 'those that cross the boundaries of the pending faults',
     }),
-    journeys: setting(count(), '6', { means: 'plans in flight at once' }),
-    replicas: setting(count(), '1', { means: 'bridges and workers' }),
-    'data-dir': optional(path, { means: 'where it is kept while it runs', otherwise: 'a temporary one' }),
-    report: optional(path, { means: 'writes the counts there' }),
+    journeys: setting(count(), '6', { means: 'number of concurrent plans' }),
+    replicas: setting(count(), '1', { means: 'number of bridges and of workers' }),
+    'data-dir': optional(path, { means: 'data directory, removed at the end', otherwise: 'a temporary one' }),
+    report: optional(path, { means: 'file for the JSON report' }),
   }),
 };
 
 const FAULTS: Program<typeof OPTIONS> = {
   name: 'faults',
-  summary: `Runs plans while faults strike at every boundary, and checks that nothing was lost and nothing done twice.
+  summary: `Runs plans while injecting faults at every boundary, and checks that nothing is lost or done twice.
 Boundaries: ${boundaryNames.join(', ')}.
 Processes: ${ROLES.join(', ')}.
-Acts: ${OUTSIDE_ACTS.join(', ')}.`,
+External operations: ${OUTSIDE_ACTS.join(', ')}.`,
   options: OPTIONS,
   prefix: 'DROVER_FAULTS',
 };
 
-/** Reads the command line. A text is help or what is wrong. */
+/** Parses the command line. For `--help` or invalid options, returns the text to print and an exit code. */
 export function readSession(
   argv: readonly string[],
   env: NodeJS.ProcessEnv,

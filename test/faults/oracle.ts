@@ -1,4 +1,4 @@
-/** Says what is wrong with what a journey has left behind. */
+/** Checks the invariants of a scenario's results. */
 import { pollFor } from '../support/poll.js';
 import { canTransition, isTerminalExecution, isTerminalItem } from '../../api/core/phase.js';
 import type { ItemPhase } from '../../api/core/phase.js';
@@ -11,10 +11,9 @@ import { insist } from './insist.js';
 import type { Objects } from './objects.js';
 import type { Plant } from './plant.js';
 
-/** Where wrong things are told. */
 export type Report = (violation: string) => void;
 
-/** Follows the status of every execution: it may be late, but never goes back. */
+/** Watches the status of every execution. It may lag, but must never move backward. */
 export function watchTransitions(
   objects: Objects,
   report: (name: string, violation: string) => void,
@@ -30,12 +29,12 @@ export function watchTransitions(
     if (isTerminalExecution(was) && was !== after.status?.phase) {
       report(name, `phase went from ${was} to ${after.status?.phase}`);
     }
-    // A run that was reset begins its steps again.
+    // A reset run repeats its steps.
     if (isReset(name)) return;
     const known = itemsOf(before.status?.stageStatuses);
     for (const [key, phase] of itemsOf(after.status?.stageStatuses)) {
       const earlier = known.get(key);
-      // Watches leave out what lies between, so only what ended is sure to stay as it is.
+      // A watch can skip intermediate states, so only transitions from terminal phases can be checked.
       if (earlier !== undefined && isTerminalItem(earlier) && !canTransition(earlier, phase)) {
         report(name, `${key} went from ${earlier} to ${phase}`);
       }
@@ -59,7 +58,7 @@ function itemsOf(stages: readonly StageStatus[] | undefined): Map<string, ItemPh
   return items;
 }
 
-/** An HTTP effect happened once: one key, however many requests carried it. */
+/** Checks that each expected HTTP effect happened under exactly one idempotency key, and that no other happened. */
 export function checkEffects(
   endpoint: Endpoint,
   journey: string,
@@ -71,14 +70,14 @@ export function checkEffects(
     if (keys.length !== 1) report(`effect ${path} happened ${keys.length} times: ${keys.join(', ')}`);
   }
   for (const path of endpoint.paths(journey)) {
-    // Another cluster's plan of the same name has a path of its own before it.
+    // A plan of the same name in another cluster uses a path prefix.
     if (!path.startsWith(`/${journey}/`)) continue;
     const name = path.slice(journey.length + 2);
     if (!expected.includes(name)) report(`effect ${name} happened and should not have`);
   }
 }
 
-/** The plan is free, and its history has one row for an execution, which says how that ended. */
+/** Checks that the plan is unlocked, and that its history has one entry for the execution with the right phase. */
 export async function checkPlan(
   plant: Plant,
   plan: string,
@@ -90,17 +89,17 @@ export async function checkPlan(
     plant.kube.get<DRPlan>({ ...DR, kind: 'DRPlan', namespace: 'faults', name: plan }),
   );
   const holder = found?.status?.currentExecution;
-  if (holder?.uid === uid) report(`the plan is still held by ${holder.name}, which has ended`);
+  if (holder?.uid === uid) report(`the plan is still locked by ${holder.name}, which has finished`);
   const rows = (found?.status?.executionHistory ?? []).filter((row) => row.uid === uid);
-  if (rows.length !== 1) report(`the plan's history has ${rows.length} rows for the execution`);
-  else if (rows[0]?.phase !== phase) report(`the plan's history says ${rows[0]?.phase} instead of ${phase}`);
+  if (rows.length !== 1) report(`the plan's history has ${rows.length} entries for the execution`);
+  else if (rows[0]?.phase !== phase) report(`the plan's history has phase ${rows[0]?.phase} instead of ${phase}`);
 }
 
 export const DR = { apiVersion: 'dr.bkbcs.tencent.com/v1alpha1' };
 
 /**
- * Status says what the run itself says, and nothing of the run is still under way. A run that was terminated says nothing
- * any more: then every item of status has ended nevertheless.
+ * Checks that the status agrees with the run in Temporal, and that no child workflow is still running. A terminated run
+ * has no result to compare, but every item in the status must still be terminal.
  */
 export async function checkRun(
   plant: Plant,
@@ -115,7 +114,7 @@ export async function checkRun(
     uid: execution.metadata.uid ?? '',
   });
   const handle = plant.temporal.workflow.getHandle(workflowId);
-  // Temporal is killed every now and then, and a query needs a worker.
+  // Retry, because faults kill Temporal and the worker that a query needs.
   const ask = async <T>(what: string, question: () => Promise<T>): Promise<T> => {
     let last: unknown;
     const answered = pollFor(
@@ -128,7 +127,7 @@ export async function checkRun(
       300_000,
     );
     return answered.catch((error: unknown) => {
-      throw new Error(`${String(error)}; last answer: ${describeError(last)}`, { cause: last });
+      throw new Error(`${String(error)}; last error: ${describeError(last)}`, { cause: last });
     });
   };
   const description = await pollFor(
@@ -152,7 +151,7 @@ export async function checkRun(
   if (closed === 'TERMINATED') return;
   const result = await ask('result', () => handle.result() as Promise<RunResult>);
   if (result.phase !== execution.status?.phase) {
-    report(`status says ${execution.status?.phase}, the run says ${result.phase}`);
+    report(`the phase is ${execution.status?.phase} in status, but ${result.phase} in the run`);
   }
   const progress = await ask('progress', () => handle.query<RunProgress>(QUERIES.progress));
   const own = itemsOf(progress.stages);
@@ -161,10 +160,10 @@ export async function checkRun(
   );
   for (const [key, phase] of itemsOf(execution.status?.stageStatuses)) {
     const said = own.get(key);
-    // A stage that was ended from outside could not tell its run what it had done.
+    // An externally terminated stage could not report its actions to the run.
     const isTold = key.startsWith('stage ') || !cut.has(key.split(' ', 2)[1]?.split('/', 1)[0]);
     if (isTold && said !== undefined && said !== phase)
-      report(`status says ${key} is ${phase}, the run says ${said}`);
+      report(`${key} is ${phase} in status, but ${said} in the run`);
   }
 }
 
@@ -181,12 +180,12 @@ async function checkChildren(
         (found) => found.status.name,
         () => undefined,
       );
-      if (state === 'RUNNING') report(`${workflowId}/${suffix}${index} still runs`);
+      if (state === 'RUNNING') report(`${workflowId}/${suffix}${index} is still running`);
     }
   }
 }
 
-/** An error with what caused it: the client says of a query only that it failed. */
+/** Formats an error with its causes, because the client's query error does not include the reason. */
 const describeError = (error: unknown): string =>
   error instanceof Error
     ? [error.message, ...(error.cause === undefined ? [] : [describeError(error.cause)])].join(': ')

@@ -1,9 +1,9 @@
-/** What somebody does to a run in Temporal, past the bridge, as from its Web UI. */
+/** Operations on a run directly in Temporal that bypass the bridge, as from the Web UI. */
 import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 
-/** To the run itself, or to the workflow of its first stage. */
+/** Each applies to the run's workflow, or to the workflow of its first stage. */
 export const OUTSIDE_ACTS = [
   'terminate',
   'terminate-stage',
@@ -13,19 +13,18 @@ export const OUTSIDE_ACTS = [
 ] as const;
 export type OutsideAct = (typeof OUTSIDE_ACTS)[number];
 
-/** A run that something is to be done to: once, while it lasts. */
+/** A run that awaits one external operation. */
 export interface OutsideTarget {
   act: OutsideAct;
-  /** Undefined as long as it is not known. */
+  /** Returns undefined until the workflow ID is known. */
   workflowId: () => string | undefined;
-  /** It was done. */
+  /** Called after the operation. */
   done: () => void;
 }
 
-/** Runs that wait to be acted upon, by journey. */
+/** The runs that await an external operation, by scenario ID. */
 export type OutsideTargets = Map<string, OutsideTarget>;
 
-/** Does it. */
 export async function actFromOutside(temporal: Client, workflowId: string, act: OutsideAct): Promise<void> {
   const run = temporal.workflow.getHandle(workflowId);
   const stage = temporal.workflow.getHandle(stageWorkflowId(workflowId, 0));

@@ -1,11 +1,11 @@
-/** The plans that are run while faults strike: together they have every action type that acts on something. */
+/** The plans that run under faults. Together they use every action type that has an effect. */
 import type { Action, DRPlanSpec, DRWorkflowSpec } from '../../api/plan/types.js';
 import type { Boundary } from './boundaries.js';
 import type { OutsideAct } from './outside.js';
 import { ECHOED_HEADER } from './endpoint.js';
 import { ACCOUNT, FOREIGN_NAMESPACE, SECRET } from './tenant.js';
 
-/** What a journey may go through that is not made for somebody who acts from outside. */
+/** The scenario kinds that involve no external operation. */
 export const ORDINARY_KINDS = [
   'switch',
   'short',
@@ -15,10 +15,8 @@ export const ORDINARY_KINDS = [
   'rivals',
   'trespass',
 ] as const;
-/** What a journey goes through. */
 export type JourneyKind = (typeof ORDINARY_KINDS)[number] | OutsideAct;
 
-/** Workflows and plan of a journey. */
 export interface Definition {
   workflows: Record<string, DRWorkflowSpec>;
   plan: DRPlanSpec;
@@ -26,10 +24,10 @@ export interface Definition {
 
 export const SITE = 'clusternet-site-a';
 
-/** An outage must not use the attempts up: how often a run is struck is chance. */
+/** Any number of faults can hit a run, and they must not exhaust its attempts. */
 const PATIENT = { limit: 100, interval: '500ms', backoffMultiplier: 1 };
 
-/** Boundaries that a kind of journey passes, beside those that every run passes. */
+/** The boundaries that each scenario kind crosses, in addition to those that every run crosses. */
 export const PASSES: Record<JourneyKind, readonly Boundary[]> = {
   switch: ['capture', 'effect-http', 'effect-job', 'effect-object', 'finalizer'],
   short: ['effect-http', 'effect-object', 'capture', 'finalizer'],
@@ -38,7 +36,7 @@ export const PASSES: Record<JourneyKind, readonly Boundary[]> = {
   rollback: ['effect-http', 'effect-object', 'capture'],
   rivals: ['lock', 'stamp', 'plan-end'],
   trespass: ['effect-http', 'activity-completion', 'activity-start'],
-  // Only for those who act from outside: other faults strike them as they strike all.
+  // These kinds are chosen only for external operations, but other faults can hit them too.
   terminate: [],
   'terminate-stage': [],
   reset: [],
@@ -46,7 +44,6 @@ export const PASSES: Record<JourneyKind, readonly Boundary[]> = {
   'request-cancel-stage': [],
 };
 
-/** What a journey of a kind runs. */
 export function definitionOf(kind: JourneyKind, id: string, url: string): Definition {
   const call = (name: string, path: string, more: Partial<Action> = {}): Action => ({
     name,
@@ -56,7 +53,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     http: {
       url: `${url}/${id}/${path}`,
       method: 'POST',
-      // The endpoint sends it back: it must not be seen in what is kept of the answer.
+      // The endpoint echoes this secret, which must not appear in the recorded response.
       headersFrom: [{ name: ECHOED_HEADER, secretKeyRef: SECRET }],
     },
     ...more,
@@ -78,7 +75,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
   });
   const configMap = (name: string, site: string): string =>
     `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata: {site: ${site}}\n`;
-  // One object is new and the other is there: the automatic undo removes the one and restores the other.
+  // One object is new and the other exists, so the automatic undo deletes the first and restores the second.
   const apply = object('apply', 'Apply', `${configMap(`${id}-new`, 'b')}---\n${configMap(`${id}-had`, 'b')}`);
   const patch: Action = {
     ...object('patch', 'Patch', configMap(`${id}-old`, 'b')),
@@ -108,7 +105,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     },
   });
   const stages = (names: string[], more: Partial<DRPlanSpec> = {}): DRPlanSpec => ({
-    // What needs rights on clusters acts as the controller.
+    // The switch scenario needs permissions on clusters, so it uses the controller's identity.
     ...(kind !== 'switch' && { serviceAccountName: ACCOUNT }),
     stages: names.map((name) => ({ name, workflows: [{ workflowRef: { name: `${id}-${name}` } }] })),
     ...more,
@@ -186,7 +183,8 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
           [`${id}-one`]: { actions: [open, patch, apply] },
           [`${id}-two`]: {
             actions: [
-              // Once an answer of it was lost, the endpoint may have acted before it said no: then there is something to undo.
+              // If a response was lost, the endpoint may have acted before it returned an error, so the call must be
+              // undone.
               call('fail', 'fail?status=400', {
                 rollback: {
                   type: 'HTTP',
