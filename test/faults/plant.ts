@@ -1,6 +1,6 @@
 /**
- * The system under test: a control plane, Temporal, bridges and workers as processes of their own, every connection of
- * a bridge or worker led through a proxy. What dies is started again, as a machine's own supervisor would.
+ * The system under test: a control plane, Temporal, bridges and workers as separate processes. Every connection of a
+ * bridge or worker goes through a proxy. Processes that exit are restarted.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ import type { Supervised } from './supervised.js';
 import { startTemporalProxy } from './temporal-proxy.js';
 import type { TemporalProxy } from './temporal-proxy.js';
 
-/** A bridge or worker and the proxies it speaks through. */
+/** A bridge or worker and its proxies. */
 export interface Instance {
   name: string;
   role: 'bridge' | 'worker';
@@ -41,10 +41,10 @@ export interface Instance {
 }
 
 export interface Plant {
-  /** The administrator's own, direct connection. */
+  /** An administrator client that bypasses the proxies. */
   kube: KubeClient;
   kubeconfig: string;
-  /** Direct too. */
+  /** A client that bypasses the proxies. */
   temporal: Client;
   temporalAddress: string;
   temporalNamespace: string;
@@ -52,16 +52,16 @@ export interface Plant {
   cluster: string;
   /** Data directory. */
   root: string;
-  /** How the API server was started. */
+  /** The command line of the API server. */
   apiserverCommand: readonly string[];
   instances: Instance[];
-  /** Processes of a role; the one that is named first where it is one of them. */
+  /** The processes of a role, or only `source` if it is one of them. */
   processes(role: Role, source?: string): Supervised[];
   /** Sets how far the clocks of bridges or workers are ahead, in milliseconds. */
   setClock(role: 'bridge' | 'worker', aheadMs: number): Promise<void>;
-  /** Leaves no space in the data directory for a time. */
+  /** Fills the data directory's disk for `ms` milliseconds. */
   fillDisk(ms: number): Promise<void>;
-  /** Adds another bridge or worker, of another cluster where one is given. */
+  /** Adds a bridge or worker. With `upstream`, it connects to another cluster. */
   add(role: 'bridge' | 'worker', env?: Record<string, string>, upstream?: Upstream): Promise<Instance>;
   remove(instance: Instance): Promise<void>;
   close(): Promise<void>;
@@ -72,11 +72,11 @@ export interface PlantOptions {
   referee: Referee;
   random: () => number;
   log: (line: string) => void;
-  /** Bridges and workers at the beginning. */
+  /** The initial number of bridges and of workers. */
   replicas: number;
 }
 
-/** Quicker than usual, so that what a fault leaves behind is mended while the harness watches. */
+/** Shorter intervals than the defaults, so that the bridge repairs the effects of a fault during the session. */
 const BRIDGE_ENV = {
   DROVER_SILENCE: '15s',
   DROVER_RESYNC: '20s',
@@ -84,7 +84,6 @@ const BRIDGE_ENV = {
   DROVER_ORPHAN_CONFIRM: '5s',
 };
 
-/** Brings the system up. */
 export async function startPlant(options: PlantOptions): Promise<Plant> {
   const { dataDir, referee, random, log } = options;
   const paths = dataPaths(dataDir);
@@ -96,7 +95,7 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
     },
   });
   const state = await readState(paths.state);
-  if (state === undefined) throw new Error(`${paths.state} is not there after "up"`);
+  if (state === undefined) throw new Error(`${paths.state} does not exist after "up"`);
   const kube = createKubeClient(loadKubeConfig({ file: kubeconfig }));
   const cluster = clusterId(await readClusterUid(kube));
   const connection = await Connection.connect({ address: endpoints.temporal });
@@ -118,7 +117,7 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
       async () => (await checkTemporal(endpoints.temporal, endpoints.temporalNamespace)) === undefined,
     ),
   };
-  /** What `down` stops must be what runs. */
+  /** Keeps the state file current, so that `down` stops the restarted processes. */
   let saving: Promise<void> = Promise.resolve();
   const supervised = Object.fromEntries(
     (['etcd', 'apiserver', 'temporal'] as const).map((name) => [
@@ -128,7 +127,7 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
         running: state.processes[name],
         started: (record) => {
           state.processes[name] = record;
-          // Not while the disk is full: what is written last counts.
+          // The write fails while the disk is full, which is harmless because `close` writes the file again.
           saving = saving.then(() => writeJson(paths.state, state)).catch(() => undefined);
         },
       }),
@@ -175,7 +174,7 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
         temporal: temporalProxy.address,
         namespace: endpoints.temporalNamespace,
         embedded: true,
-        // Admission has one address here: the first bridge's.
+        // The webhook has a single address, which the first bridge serves.
         webhook: counts[role] === 1,
         paths,
         ports,
@@ -191,7 +190,7 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
         {
           log,
           label: name,
-          // Not while the disk is full.
+          // The write fails while the disk is full.
           started: (record) =>
             void recordServer(join(paths.root, 'instances', name), role, record).catch(() => undefined),
         },
@@ -250,7 +249,7 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
   return plant;
 }
 
-/** What does not come up at all is not a fault to be survived. */
+/** Waits for the first start with a timeout. A process that never starts is a setup error, not an injected fault. */
 async function firstStart({ name, process: child }: Instance): Promise<void> {
   const late = new AbortController();
   await Promise.race([
@@ -264,7 +263,7 @@ async function firstStart({ name, process: child }: Instance): Promise<void> {
 
 const FIRST_START_MS = 120_000;
 
-/** How a server of the control plane is started again: as it was started. */
+/** Builds the spec that restarts a server with its original command line. */
 function serverProcess(
   name: 'etcd' | 'apiserver' | 'temporal',
   state: State,
@@ -272,7 +271,7 @@ function serverProcess(
 ): ProcessSpec {
   const record = state.processes[name];
   const [command, ...args] = record?.command ?? [];
-  if (record === undefined || command === undefined) throw new Error(`${name} does not run`);
+  if (record === undefined || command === undefined) throw new Error(`${name} is not running`);
   return {
     name,
     command,
@@ -288,7 +287,7 @@ async function readUpstream(file: string): Promise<Upstream> {
   return parseKubeconfig(await readFile(file, 'utf8'));
 }
 
-/** The proxy shows the certificate: who speaks to it needs none. */
+/** The proxy presents the client certificate, so its own clients need no credentials. */
 const plainKubeconfig = (server: string): string =>
   JSON.stringify({
     apiVersion: 'v1',
@@ -315,7 +314,7 @@ async function portsFor(
   return ports;
 }
 
-/** Waits until all that should run serves. */
+/** Waits until all processes are ready. */
 export async function whenAllReady(plant: Plant): Promise<void> {
   for (const role of ['etcd', 'apiserver', 'temporal', 'bridge', 'worker'] as const) {
     await Promise.all(plant.processes(role).map((child) => child.whenReady()));

@@ -1,8 +1,8 @@
-/** A small generator of pseudo-random numbers: what one seed has done, the same seed does again. */
+/** A small seeded pseudo-random number generator. */
 export interface Random {
   /** A number in [0, 1). */
   next(): number;
-  /** A whole number in [0, below). */
+  /** An integer in [0, below). */
   int(below: number): number;
   pick<T>(items: readonly T[]): T;
   shuffle<T>(items: readonly T[]): T[];

@@ -1,24 +1,23 @@
-/** The report of a session, in the shape of a test run's: what was wrong stands in it by name. */
+/** Writes a session's report in the JSON format of a test run. */
 import { writeFile } from 'node:fs/promises';
 
-/** What there is to tell of a session. */
 export interface SessionOutcome {
-  /** How many faults struck. */
+  /** The number of injected faults. */
   struck: number;
   violations: readonly string[];
-  /** What was not struck though it had to be. */
+  /** Required faults that were not injected. */
   missing: readonly string[];
 }
 
-/** Writes a report that says of each violation what it was, and of too little struck where. */
+/** Writes a report with one failed test for each violation and for each gap in coverage. */
 export async function writeReport(
   path: string,
   { struck, violations, missing }: SessionOutcome,
 ): Promise<void> {
   const failed = [
-    ...violations.map((why) => ({ fullName: 'a promise is kept under faults', why })),
-    ...(struck === 0 ? ['no fault struck'] : missing).map((why) => ({
-      fullName: 'every boundary is struck',
+    ...violations.map((why) => ({ fullName: 'the guarantees hold under faults', why })),
+    ...(struck === 0 ? ['no fault was injected'] : missing).map((why) => ({
+      fullName: 'every boundary is covered',
       why,
     })),
   ];

@@ -1,4 +1,4 @@
-/** The faults of a session: which strikes where, from a seed. */
+/** Generates a session's fault schedule from a seed. */
 import { boundaryNames, ROLES } from './boundaries.js';
 import type { Boundary, Role, Side } from './boundaries.js';
 import type { Only } from './options.js';
@@ -7,41 +7,41 @@ import type { OutsideAct } from './outside.js';
 import type { Random } from './random.js';
 import type { WatchFault } from './watch-faults.js';
 
-/** What is done at a boundary. */
+/** What a fault does at its boundary. */
 export type Strike =
   | { kind: 'kill'; role: Role }
   | { kind: 'term'; role: 'bridge' | 'worker' }
   | { kind: 'pause'; role: Role; ms: number }
-  /** The sender gets an error instead of the answer. */
+  /** The sender gets an error response. */
   | { kind: 'answer'; status: number }
-  /** The connection breaks, or is closed by one side, instead of an answer. */
+  /** The connection is cut or half closed before the response. */
   | { kind: 'cut' }
   | { kind: 'half-close' }
-  /** What passes is held up. Longer than its sender waits is as good as lost. */
+  /** The request is delayed. A delay longer than the sender's timeout has the effect of a lost request. */
   | { kind: 'delay'; ms: number }
-  /** A bridge stands still with a write under way, which arrives when it goes on: long after others wrote. */
+  /** A bridge is frozen during a write, which arrives when it resumes, long after other writes. */
   | { kind: 'stale'; ms: number }
   /** The clock of bridges or workers jumps. */
   | { kind: 'clock'; role: 'bridge' | 'worker'; ms: number }
-  /** No space is left for etcd and Temporal. */
+  /** The disk of etcd and Temporal is full. */
   | { kind: 'disk'; ms: number }
   | { kind: 'watch'; fault: WatchFault }
-  /** A share of all requests of a bridge or worker fails for a time. */
+  /** An error burst: a fraction of all requests from bridges and workers fails for `ms` milliseconds. */
   | { kind: 'weather'; status: number | 'cut'; ms: number }
-  /** Temporal cannot be reached for a time. */
+  /** Temporal is unreachable for `ms` milliseconds. */
   | { kind: 'unreachable'; ms: number }
-  /** Somebody ends, resets or cancels the run in Temporal. */
+  /** The run is terminated, reset or cancelled directly in Temporal. */
   | { kind: 'outside'; act: OutsideAct };
 
 export interface Fault {
   boundary: Boundary;
   side: Side;
   strike: Strike;
-  /** Chances that are let pass first. */
+  /** The number of matching requests to let pass first. */
   skip: number;
 }
 
-/** Boundaries that are requests to the API server, and to Temporal; the others belong to neither. */
+/** The boundaries that are requests to the API server. */
 const KUBE: readonly Boundary[] = [
   'stamp',
   'snapshot',
@@ -55,21 +55,20 @@ const KUBE: readonly Boundary[] = [
   'run-end',
   'finalizer',
 ];
-/** Where a run and its stage are surely under way. */
+/** The boundaries at which a run and its stage are certain to be running. */
 const INSIDE: readonly Boundary[] = ['activity-start', 'activity-completion', 'effect-http'];
 
 const sidesOf = (boundary: Boundary): readonly Side[] =>
   boundary === 'activity-start' ? ['before'] : ['before', 'after'];
 
-/** Every cell of boundaries × processes. */
+/** Every combination of boundary and process. */
 export const cells = (): { boundary: Boundary; role: Role }[] =>
   boundaryNames.flatMap((boundary) => ROLES.map((role) => ({ boundary, role })));
 
-/** Whether a session is so long that every cell has to be struck. */
+/** Whether a session has enough faults that it must cover every combination. */
 export const isLong = ({ count, only }: Pick<ScheduleOptions, 'count' | 'only'>): boolean =>
   only === undefined && count >= cells().length * 1.3;
 
-/** How a strike is called in tables. */
 export function nameOf(strike: Strike): string {
   switch (strike.kind) {
     case 'kill':
@@ -79,7 +78,7 @@ export function nameOf(strike: Strike): string {
     case 'pause':
       return `SIGSTOP ${strike.role}`;
     case 'answer':
-      return `answer ${strike.status}`;
+      return `response ${strike.status}`;
     case 'cut':
       return 'connection cut';
     case 'half-close':
@@ -95,27 +94,26 @@ export function nameOf(strike: Strike): string {
     case 'watch':
       return `watch: ${strike.fault.kind}`;
     case 'weather':
-      return `storm of ${strike.status === 'cut' ? 'cuts' : strike.status}`;
+      return `burst of ${strike.status === 'cut' ? 'cuts' : strike.status}`;
     case 'unreachable':
       return 'Temporal unreachable';
     case 'outside':
-      return `outside: ${strike.act}`;
+      return `external: ${strike.act}`;
   }
 }
 
 export interface ScheduleOptions {
   random: Random;
-  /** How many faults there are. */
+  /** The number of faults. */
   count: number;
-  /** Only this. */
   only?: Only | undefined;
-  /** How long what stands still does so, in milliseconds. */
+  /** How long a paused process stays paused, in milliseconds. */
   pauseMs: number;
   /** Whether the disk can be filled. */
   disk: boolean;
 }
 
-/** Makes the faults of a session, in the order in which they want to strike. */
+/** Generates the faults of a session, in order of priority. */
 export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions): Fault[] {
   const skip = (): number => random.int(3);
   const kill = (boundary: Boundary, role: Role, side?: Side): Fault => ({
@@ -132,7 +130,7 @@ export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions
   });
   const outside = (act: OutsideAct): Fault => ({
     ...at(random.pick(INSIDE), { kind: 'outside', act }),
-    // Its journey is made for it alone.
+    // Its scenario exists only for this fault.
     skip: 0,
   });
   if (only !== undefined && 'act' in only) {
@@ -188,12 +186,12 @@ export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions
 
   const kills = random.shuffle(cells()).map(({ boundary, role }) => kill(boundary, role));
   if (isLong({ count, only })) {
-    // After it has happened and before its sender knows is where a crash leaves most behind.
+    // A crash leaves the most to repair after a request took effect and before its sender knows.
     for (const fault of kills) fault.side = sidesOf(fault.boundary).at(-1) ?? fault.side;
     kills.push(...OUTSIDE_ACTS.map(outside));
   }
   const rest = Math.max(0, count - kills.length);
-  // Every cell first comes; when there is room, each other side of it, and all other faults.
+  // Every combination comes first. The remaining count goes to their other sides and to the other faults.
   const second = random
     .shuffle(kills)
     .slice(0, Math.floor(rest / 3))
@@ -204,7 +202,7 @@ export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions
       skip: strike.kind === 'outside' ? first : skip(),
     }));
   if (!isLong({ count, only })) {
-    // A short session: a share of the cells, and of everything else.
+    // In a short session, half of the faults are kills and half are other faults.
     const share = Math.round(count * 0.5);
     return random.shuffle([...kills.slice(0, share), ...Array.from({ length: count - share }, others)]);
   }

@@ -1,6 +1,6 @@
 /**
- * Another cluster beside the first: an API server of its own over a part of etcd of its own, with a bridge and a worker,
- * and the same Temporal namespace.
+ * A second cluster that shares the Temporal namespace of the first. It has its own API server, etcd prefix, bridge and
+ * worker.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -20,14 +20,12 @@ import { insistOnCreating } from './insist.js';
 import type { Plant } from './plant.js';
 import { createTenant } from './tenant.js';
 
-/** A running one. */
 export interface SecondCluster {
   kube: KubeClient;
   cluster: string;
   stop(): Promise<void>;
 }
 
-/** Starts it. */
 export async function startSecondCluster(plant: Plant): Promise<SecondCluster> {
   let port = 22_000;
   while (!(await isPortFree(port))) port += 11;
@@ -77,7 +75,7 @@ export async function startSecondCluster(plant: Plant): Promise<SecondCluster> {
   }
 }
 
-/** Arguments with another value for an option that stands before its value. */
+/** Sets the value of a `--name value` option in an argument list. */
 function withOption(args: readonly string[], name: string, value: string): string[] {
   const at = args.indexOf(name);
   if (at < 0) return [...args, name, value];

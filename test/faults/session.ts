@@ -1,4 +1,4 @@
-/** One session: a system, plans in flight, faults, what came of it. */
+/** A fault session: starts the system, runs plans under faults and collects the results. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import { startEndpoint } from './endpoint.js';
@@ -28,22 +28,21 @@ import { checkSecrecyOfAll, createTenant } from './tenant.js';
 
 export interface SessionOutcome {
   struck: readonly Struck[];
-  /** Faults that found nothing to strike. */
+  /** Faults that were never injected. */
   missed: readonly Fault[];
   violations: string[];
-  /** Journeys that were gone through. */
+  /** The number of scenarios that ran. */
   journeys: number;
-  /** Set pieces that were played. */
   pieces: readonly SetPiece[];
   notes: string[];
 }
 
-/** More of them tell no more. */
+/** The session stops after this many violations. */
 const ENOUGH_VIOLATIONS = 20;
-/** Kinds for what every run passes: short ones pass it more often. */
+/** The kinds for boundaries that every run crosses. Short runs cross them more often. */
 const COMMON: readonly JourneyKind[] = ['short', 'short', 'switch', 'rollback'];
 
-/** Runs a session in a data directory of its own. */
+/** Runs a session in its own data directory. */
 export async function runSession(
   options: SessionOptions & { dataDir: string; disk: boolean },
   log: (line: string) => void,
@@ -94,9 +93,9 @@ export async function runSession(
     const pieces =
       options.pieces ?? (isLong({ count: options.faults, only: options.only }) ? SET_PIECES : []);
     for (const piece of pieces) {
-      log(`set piece ${piece}`);
+      log(`scripted scenario ${piece}`);
       const report = (violation: string): void => {
-        violations.push(`set piece ${piece}: ${violation}`);
+        violations.push(`scripted scenario ${piece}: ${violation}`);
         log(`VIOLATION ${violations.at(-1)}`);
       };
       await play(piece, stage, report).catch((error: unknown) => {
@@ -114,7 +113,7 @@ export async function runSession(
     });
     await checkSecrecyOfAll(plant, (violation) => violations.push(violation));
     const notes = [...plant.instances.map((instance) => instance.process), ...servers(plant)].flatMap(
-      ({ name, ownDeaths }) => (ownDeaths === 0 ? [] : [`${name} ended by itself ${ownDeaths} times`]),
+      ({ name, ownDeaths }) => (ownDeaths === 0 ? [] : [`${name} exited unexpectedly ${ownDeaths} times`]),
     );
     return { struck: striker.struck, missed: striker.pending, violations, journeys, pieces, notes };
   } finally {
@@ -133,7 +132,7 @@ async function prepare({ kube }: Plant): Promise<void> {
     kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'faults' } }),
   );
   await createTenant(kube, 'faults');
-  // What subscriptions distribute.
+  // The Manifest that the Subscriptions distribute.
   await insistOnCreating(() =>
     kube.create({
       apiVersion: 'apps.clusternet.io/v1alpha1',
@@ -161,16 +160,16 @@ async function prepare({ kube }: Plant): Promise<void> {
 
 interface Travelling {
   live: Set<string>;
-  /** Journeys whose run is reset. */
+  /** The scenarios whose run is reset. */
   resets: Set<string>;
   violations: string[];
   atOnce: number;
-  /** Only these. */
+  /** If set, only these kinds run. */
   kinds: readonly JourneyKind[] | undefined;
   isOver: () => boolean;
 }
 
-/** Keeps plans in flight until every fault has struck or the time is over, and waits for the last. */
+/** Starts scenarios until every fault is injected or the time is up, then waits for the running ones. */
 async function goOn(
   stage: Stage,
   { live, resets, violations, atOnce, kinds, isOver }: Travelling,
@@ -189,7 +188,7 @@ async function goOn(
     live.add(id);
     if (kind === 'reset') resets.add(id);
     const report = (violation: string): void => {
-      violations.push(`${id} (${kind}): ${violation}; struck by ${strikesOf(striker, id)}`);
+      violations.push(`${id} (${kind}): ${violation}; faults: ${strikesOf(striker, id)}`);
       log(`VIOLATION ${violations.at(-1)}`);
     };
     running.set(
@@ -205,13 +204,13 @@ async function goOn(
     );
   }
   striker.stop();
-  log(`${striker.struck.length} faults have struck; waiting for ${running.size} plans in flight`);
+  log(`${striker.struck.length} faults injected; waiting for ${running.size} running plans`);
   await whenAllReady(plant);
   await Promise.all(running.values());
   return count;
 }
 
-/** A kind that passes the boundary that most faults wait for, or any. */
+/** Chooses a scenario kind that crosses the boundary of a random pending fault. */
 function wantedKind(pending: readonly Fault[], random: Random): JourneyKind {
   const fault = random.pick(pending);
   if (fault.strike.kind === 'outside') return fault.strike.act;
@@ -223,4 +222,4 @@ const strikesOf = (striker: Striker, journey: string): string =>
   striker.struck
     .filter((strike) => strike.journey === journey)
     .map(({ fault }) => `${nameOf(fault.strike)} ${fault.side} ${fault.boundary}`)
-    .join(', ') || 'nothing itself';
+    .join(', ') || 'none directly';

@@ -1,6 +1,6 @@
 /**
- * What needs more than one moment: another Temporal, and another cluster. Each is played once in a long session, while
- * other plans are under way or not.
+ * Scenarios that take more than one fault to set up: another Temporal server, and another cluster. A long session runs
+ * each of them once.
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,10 +29,10 @@ import type { JourneyKind } from './plans.js';
 
 const NAMESPACE = 'faults';
 const END_MS = 300_000;
-/** Orphans are looked for every 15 s and cancelled after 5 s more: within this time it has been done twice. */
+/** The bridge sweeps for orphans every 15 s and cancels them 5 s later, so this covers two sweeps. */
 const SWEPT_MS = 45_000;
 
-/** Plays it. Everything that is wrong is told. */
+/** Runs a scripted scenario and reports its violations. */
 export async function play(piece: SetPiece, stage: Stage, report: Report): Promise<void> {
   switch (piece) {
     case 'empty-temporal':
@@ -54,7 +54,7 @@ const dr = (kind: string, name: string, spec: unknown): KubeObject => ({
 });
 const executionKey = (name: string) => ({ ...DR, kind: 'DRPlanExecution', namespace: NAMESPACE, name });
 
-/** Definitions of a plan and one execution of it. */
+/** Creates a plan, its workflows and one execution. */
 async function begin(kube: KubeClient, kind: JourneyKind, id: string, url: string): Promise<void> {
   for (const name of [`${id}-old`, `${id}-had`]) {
     const metadata = { name, namespace: NAMESPACE };
@@ -88,7 +88,7 @@ async function begin(kube: KubeClient, kind: JourneyKind, id: string, url: strin
 
 async function read(kube: KubeClient, name: string): Promise<DRPlanExecution> {
   const found = await insist(() => kube.get<DRPlanExecution>(executionKey(name)));
-  if (found === undefined) throw new Error(`execution ${name} is gone`);
+  if (found === undefined) throw new Error(`execution ${name} no longer exists`);
   return found;
 }
 const shows = (
@@ -108,7 +108,7 @@ const shows = (
   );
 };
 const ended = (kube: KubeClient, name: string): Promise<DRPlanExecution> =>
-  shows(kube, name, 'has ended', ({ status }) => isTerminalExecution(status?.phase));
+  shows(kube, name, 'has finished', ({ status }) => isTerminalExecution(status?.phase));
 const cancel = (kube: KubeClient, name: string): Promise<unknown> =>
   insist(() =>
     kube.patch(
@@ -121,8 +121,8 @@ const progressing = ({ status }: DRPlanExecution) =>
   status?.conditions?.find(({ type }) => type === 'Progressing');
 
 /**
- * One run is under way and recorded. Of another the bridge dies between its start and the record of it. Then the bridge
- * reaches another Temporal, which knows neither: nothing may be started there, and nothing given up.
+ * One run is active and recorded. For a second run, the bridge is interrupted between starting and recording it. The
+ * bridge then connects to another Temporal server that has neither run. It must not start them there or fail them.
  */
 async function otherTemporal(
   { plant, endpoint, objects, striker, log }: Stage,
@@ -135,7 +135,7 @@ async function otherTemporal(
   try {
     await begin(kube, 'cancel', first, endpoint.url);
     await pollFor(
-      `the Job of ${first} is there`,
+      `the Job of ${first} exists`,
       () => (objects.names('Job', `${first}-`).length > 0 ? true : undefined),
       END_MS,
     );
@@ -153,7 +153,7 @@ async function otherTemporal(
     });
     await begin(kube, 'short', second, endpoint.url);
     await trapped;
-    log(`the bridge reaches another Temporal, ${restart ? 'started anew' : 'as it runs'}`);
+    log(`the bridge connects to another Temporal, ${restart ? 'after a restart' : 'without a restart'}`);
     for (const name of [`${first}-x`, `${second}-x`]) {
       await shows(
         kube,
@@ -191,7 +191,7 @@ async function otherTemporal(
     await cancel(kube, `${first}-x`);
     const stopped = await ended(kube, `${first}-x`);
     if (stopped.status?.phase !== 'Cancelled')
-      report(`${first}-x is ${stopped.status?.phase} after its cancel`);
+      report(`${first}-x is ${stopped.status?.phase} after its cancellation`);
     for (const [id, execution] of [
       [first, stopped],
       [second, done],
@@ -206,18 +206,18 @@ async function otherTemporal(
   }
 }
 
-/** Plans and executions of the same names in two clusters, whose runs are in one Temporal namespace. */
+/** Plans and executions have the same names in two clusters that share a Temporal namespace. */
 async function twoClusters({ plant, endpoint, objects, log }: Stage, report: Report): Promise<void> {
   const id = 'j9005';
   await begin(plant.kube, 'cancel', id, endpoint.url);
   await pollFor(
-    `the Job of ${id} is there`,
+    `the Job of ${id} exists`,
     () => (objects.names('Job', `${id}-`).length > 0 ? true : undefined),
     END_MS,
   );
   const second = await startSecondCluster(plant);
   try {
-    log(`a second cluster ${second.cluster} is there`);
+    log(`a second cluster ${second.cluster} is ready`);
     const uid = (await read(plant.kube, `${id}-x`)).metadata.uid ?? '';
     await begin(second.kube, 'short', id, `${endpoint.url}/second`);
     const other = await ended(second.kube, `${id}-x`);
@@ -226,9 +226,9 @@ async function twoClusters({ plant, endpoint, objects, log }: Stage, report: Rep
     }
     const workflowId = other.status?.temporal?.workflowId ?? '';
     if (!workflowId.startsWith(`dr/${second.cluster}/`))
-      report(`run ${workflowId} is not of the second cluster`);
+      report(`run ${workflowId} does not belong to the second cluster`);
     checkEffects(endpoint, `second/${id}`, ['open'], report);
-    // Neither takes the other's runs for orphans, nor is one's deletion a matter of the other.
+    // Neither bridge may treat the other's runs as orphans, and a deletion in one cluster must not affect the other.
     await insist(() => second.kube.delete(executionKey(`${id}-x`)).then(() => undefined));
     await sleep(SWEPT_MS);
     const mine = await read(plant.kube, `${id}-x`);
@@ -237,7 +237,7 @@ async function twoClusters({ plant, endpoint, objects, log }: Stage, report: Rep
     }
     await cancel(plant.kube, `${id}-x`);
     const stopped = await ended(plant.kube, `${id}-x`);
-    if (stopped.status?.phase !== 'Cancelled') report(`${id}-x is ${stopped.status?.phase} after its cancel`);
+    if (stopped.status?.phase !== 'Cancelled') report(`${id}-x is ${stopped.status?.phase} after its cancellation`);
     checkEffects(endpoint, id, ['open'], report);
     await checkPlan(plant, id, uid, 'Cancelled', report);
     await checkRun(plant, stopped, report);
@@ -246,7 +246,7 @@ async function twoClusters({ plant, endpoint, objects, log }: Stage, report: Rep
   }
 }
 
-/** A Temporal with nothing in it. */
+/** Starts an empty Temporal server. */
 async function startTemporal(
   program: string,
   root: string,

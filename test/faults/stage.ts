@@ -5,7 +5,7 @@ import type { OutsideTargets } from './outside.js';
 import type { Striker } from './striker.js';
 import type { Random } from './random.js';
 
-/** What the set pieces and the session share. */
+/** The context that a session passes to its scenarios. */
 export interface Stage {
   plant: Plant;
   endpoint: Endpoint;

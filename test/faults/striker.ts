@@ -1,4 +1,4 @@
-/** Waits at the boundaries for what the schedule wants struck there. */
+/** Injects the scheduled faults as requests cross their boundaries. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pollFor } from '../support/poll.js';
 import type { Boundary, Referee, Passage, Role, Ruling, Side } from './boundaries.js';
@@ -9,12 +9,12 @@ import type { Plant } from './plant.js';
 import { nameOf } from './schedule.js';
 import type { Fault } from './schedule.js';
 
-/** A fault that struck a live run. */
+/** A fault that was injected into an active run. */
 export interface Struck {
   fault: Fault;
   journey: string;
   at: Date;
-  /** Milliseconds until something of the same journey passed a boundary again. */
+  /** Milliseconds until the same scenario next crossed a boundary. */
   resumedMs?: number;
 }
 
@@ -22,9 +22,9 @@ export interface Striker {
   referee: Referee;
   readonly pending: readonly Fault[];
   readonly struck: readonly Struck[];
-  /** Does something once, at the first passage of a journey there. Resolves when it is done. */
+  /** Runs `work` once, when the scenario first crosses the boundary. Resolves when `work` has finished. */
   trap(boundary: Boundary, side: Side, journey: string, work: () => Promise<Ruling>): Promise<void>;
-  /** Nothing strikes before this, and nothing after `stop`. */
+  /** Faults are injected only between `begin` and `stop`. */
   begin(plant: Plant): void;
   stop(): void;
 }
@@ -33,9 +33,9 @@ export interface StrikerOptions {
   faults: readonly Fault[];
   isLive: (journey: string) => boolean;
   log: (line: string) => void;
-  /** Runs that may be acted upon from outside. */
+  /** The runs that await an external operation. */
   outside: OutsideTargets;
-  /** Least time between two faults that take a process away, in milliseconds. */
+  /** The minimum time between two exclusive faults, in milliseconds. */
   restMs: number;
 }
 
@@ -49,7 +49,7 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
   let restUntil = 0;
   let isBusy = false;
 
-  /** Whether a fault can strike now and be told from the one before it. */
+  /** Whether a fault can be injected now without overlapping the previous one. */
   function isPossible({ strike }: Fault, on: Plant, passage: Passage): boolean {
     switch (strike.kind) {
       case 'kill':
@@ -92,7 +92,7 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
       case 'term': {
         const signal = strike.kind === 'kill' ? 'SIGKILL' : 'SIGTERM';
         const deaths = on.processes(strike.role, passage.source).map((child) => child.kill(signal));
-        // A process that is told to end may want this very answer first.
+        // A process that is shutting down may need this response first.
         if (signal === 'SIGTERM') return PASS;
         await Promise.all(deaths);
         return endsHere(strike.role, passage) ? { kind: 'cut' } : PASS;
@@ -145,7 +145,7 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
         const target = outside.get(passage.journey);
         outside.delete(passage.journey);
         const workflowId = target?.workflowId();
-        if (workflowId === undefined) throw new Error(`${passage.journey} has no run to act upon`);
+        if (workflowId === undefined) throw new Error(`${passage.journey} has no run for the external operation`);
         await pollFor(
           `${strike.act} of ${workflowId}`,
           () =>
@@ -226,7 +226,7 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
   };
 }
 
-/** Strikes that must be told apart in time. One that only holds its own passage up does not keep others waiting. */
+/** Faults that must not overlap. A fault that affects only its own request does not block others. */
 const TAKES_AWAY: ReadonlySet<Fault['strike']['kind']> = new Set([
   'kill',
   'term',
@@ -238,7 +238,7 @@ const TAKES_AWAY: ReadonlySet<Fault['strike']['kind']> = new Set([
   'outside',
 ]);
 
-/** Whether what passes ends with the process, as one of the two who speak is gone. */
+/** Whether killing the process breaks the request's connection, because the process is its sender or receiver. */
 function endsHere(role: Role, { boundary, source }: Passage): boolean {
   if (source.startsWith(role)) return true;
   if (boundary === 'effect-http') return false;

@@ -5,43 +5,42 @@ import type { ProcessSpec } from '../../local/processes.js';
 import { isAlive } from '../../local/state.js';
 import type { ProcessRecord } from '../../local/state.js';
 
-/** A process that is started again whenever it is not there. */
+/** A process that is restarted whenever it exits. */
 export interface Supervised {
   name: string;
-  /** Whether it serves, as far as is known. */
+  /** Whether it is known to be ready. */
   readonly ready: boolean;
-  /** Times it ended without being told to. */
   readonly ownDeaths: number;
   whenReady(): Promise<void>;
-  /** Resolves when it is dead; it comes back by itself. */
+  /** Resolves when the process has exited. It is restarted automatically. */
   kill(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
-  /** Stands still, and goes on when it is told to. */
+  /** Freezes the process with SIGSTOP until `resume` is called. */
   pause(): void;
   resume(): void;
-  /** Keeps it from being started again until `release` is called. */
+  /** Prevents restarts until `release` is called. */
   hold(): void;
   release(): void;
-  /** Changes what it is started with from the next start on. */
+  /** Changes the environment for later starts. */
   configure(env: Record<string, string | undefined>): void;
-  /** Ends it for good. */
+  /** Stops the process permanently. */
   stop(): Promise<void>;
-  /** Leaves it running and looks no more after it. */
+  /** Stops supervising the process and leaves it running. */
   leave(): void;
 }
 
 export interface SuperviseOptions {
   log: (line: string) => void;
-  /** What runs already. */
+  /** The process, if it is already running. */
   running?: ProcessRecord | undefined;
   started?: (record: ProcessRecord) => void;
   label?: string;
 }
 
 const LOOK_MS = 100;
-/** What has been told to end is given so long, as in deploy/programs; then whoever looks after it makes it end. */
+/** The grace period between SIGTERM and SIGKILL, as in deploy/programs. */
 const GRACE_MS = 45_000;
 
-/** Starts the process unless it runs, and looks after it. */
+/** Starts the process unless it is running, and restarts it whenever it exits. */
 export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions): Supervised {
   const name = options.label ?? initial.name;
   const { log } = options;
@@ -61,7 +60,7 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
         ready = false;
         if (!expected) {
           ownDeaths += 1;
-          log(`${name} has ended by itself`);
+          log(`${name} exited unexpectedly`);
         }
         expected = true;
         if (!held) await bringUp();
@@ -80,8 +79,8 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
       ready = true;
       for (const resolve of waiting.splice(0)) resolve();
     } catch (error) {
-      // Killed again while it came up, or what it needs is not there yet: once more.
-      if (!isOver) log(`${name} did not come up: ${errorMessage(error)}`);
+      // It was killed during startup, or a dependency is not ready yet. The loop tries again.
+      if (!isOver) log(`${name} failed to start: ${errorMessage(error)}`);
       await stopProcess(record, 1000);
       expected = true;
       await sleep(500);
@@ -107,7 +106,7 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
       const patience = Date.now() + GRACE_MS;
       while (await isAlive(victim)) {
         if (signal === 'SIGTERM' && Date.now() >= patience) {
-          log(`${name} has not ended ${GRACE_MS / 1000} s after SIGTERM, and is killed`);
+          log(`${name} is still running ${GRACE_MS / 1000} s after SIGTERM; killing it`);
           return this.kill('SIGKILL');
         }
         await sleep(5);

@@ -3,7 +3,7 @@ import type { Boundary, Role } from './boundaries.js';
 import { cells, nameOf } from './schedule.js';
 import type { Struck } from './striker.js';
 
-/** Cells in which no process was killed. */
+/** The combinations of boundary and process for which no kill was injected. */
 export const emptyCells = (struck: readonly Struck[]): { boundary: Boundary; role: Role }[] =>
   cells().filter(
     ({ boundary, role }) =>
@@ -13,7 +13,7 @@ export const emptyCells = (struck: readonly Struck[]): { boundary: Boundary; rol
       ),
   );
 
-/** The tables of a session: kills by boundary and process, everything else by kind. */
+/** Formats a session's tables: kills by boundary and process, and other faults by kind. */
 export function tables(struck: readonly Struck[]): string {
   const kills = struck.filter(({ fault }) => fault.strike.kind === 'kill');
   const rows = boundaryNames.map((boundary) => [
@@ -40,17 +40,17 @@ export function tables(struck: readonly Struck[]): string {
   const at = (share: number): string =>
     ((resumed[Math.min(resumed.length - 1, Math.floor(resumed.length * share))] ?? 0) / 1000).toFixed(1);
   return [
-    'kill -9, by boundary and process: before + after the receiver had it',
+    'kill -9, by boundary and process: before + after the receiver got the request',
     grid([['', ...ROLES], ...rows]),
     '',
-    'other faults, and at how many boundaries',
+    'other faults, and the number of boundaries that they hit',
     grid(
       [...others]
         .sort(([a], [b]) => a.localeCompare(b))
         .map(([name, { count, boundaries }]) => [name, String(count), `at ${boundaries.size}`]),
     ),
     '',
-    `a struck run went on after ${at(0.5)} s (median), ${at(0.99)} s (99 %)`,
+    `runs resumed after a fault in ${at(0.5)} s (median), ${at(0.99)} s (p99)`,
   ].join('\n');
 }
 

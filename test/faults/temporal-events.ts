@@ -1,4 +1,4 @@
-/** Tells from a call to Temporal which boundary it passes, and follows which task belongs to which run. */
+/** Determines which boundary a Temporal call crosses, and tracks which task belongs to which scenario. */
 import { gunzipSync } from 'node:zlib';
 import proto from '@temporalio/proto';
 import type { temporal } from '@temporalio/proto';
@@ -7,7 +7,6 @@ import type { Boundary, Side } from './boundaries.js';
 
 const api = proto.temporal.api.workflowservice.v1;
 
-/** What a call passes, if anything. */
 export interface TemporalEvent {
   boundary: Boundary;
   side: Side;
@@ -15,11 +14,11 @@ export interface TemporalEvent {
   what: string;
 }
 
-/** Reads the calls of one client. */
+/** Classifies the calls of one client. */
 export interface TemporalReader {
   /** Called with the request before it is forwarded. */
   before(method: string, request: Buffer): TemporalEvent | undefined;
-  /** Called with a good answer before it is passed back. */
+  /** Called with a successful response before it is returned to the client. */
   after(method: string, request: Buffer, response: Buffer): TemporalEvent[];
 }
 
@@ -30,7 +29,6 @@ interface KnownTask {
 
 const KNOWN_TASKS = 5000;
 
-/** A reader for a bridge or a worker. */
 export function createTemporalReader(role: 'bridge' | 'worker'): TemporalReader {
   const tasks = new Map<string, KnownTask>();
 

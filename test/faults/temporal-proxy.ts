@@ -1,6 +1,6 @@
 /**
- * Stands between one bridge or worker and Temporal. All their calls are unary, so that each is read whole, looked at,
- * forwarded, and answered whole.
+ * A proxy between one bridge or worker and Temporal. All their calls are unary, so it buffers each request and
+ * response.
  */
 import { connect, constants, createServer } from 'node:http2';
 import type {
@@ -18,9 +18,9 @@ import type { TemporalEvent } from './temporal-events.js';
 export interface TemporalProxy {
   /** `HOST:PORT`. */
   address: string;
-  /** Speaks to another server from now on; open calls are cut. */
+  /** Switches to another server, and cuts open calls. */
   redirect(address: string): void;
-  /** Answers a share of all calls UNAVAILABLE for a time. */
+  /** Fails a fraction of all calls with UNAVAILABLE until the given time. */
   weather(weather: { until: number; share: number } | undefined): void;
   close(): Promise<void>;
 }
@@ -42,7 +42,7 @@ interface Answer {
 
 const UNAVAILABLE = '14';
 
-/** Starts a proxy on a free port of the loopback. */
+/** Starts a proxy on a free loopback port. */
 export async function startTemporalProxy(options: TemporalProxyOptions): Promise<TemporalProxy> {
   const { role, source, referee } = options;
   const reader = createTemporalReader(role);
@@ -67,7 +67,7 @@ export async function startTemporalProxy(options: TemporalProxyOptions): Promise
       const outgoing = upstreamSession().request(forwarded(headers));
       const answer: Answer = { headers: {}, body: Buffer.alloc(0), trailers: {} };
       const chunks: Buffer[] = [];
-      // Who has gone away must not be handed a task.
+      // Cancel the call, so that Temporal does not hand a task to a disconnected client.
       const gone = (): void => outgoing.close(constants.NGHTTP2_CANCEL);
       stream.once('close', gone);
       outgoing.on('response', (received) => {
@@ -81,7 +81,7 @@ export async function startTemporalProxy(options: TemporalProxyOptions): Promise
       outgoing.on('close', () => {
         stream.off('close', gone);
         answer.body = Buffer.concat(chunks);
-        if (answer.headers[':status'] === undefined) reject(new Error('no answer from Temporal'));
+        if (answer.headers[':status'] === undefined) reject(new Error('no response from Temporal'));
         else resolve(answer);
       });
       outgoing.end(body);
@@ -153,7 +153,7 @@ export async function startTemporalProxy(options: TemporalProxyOptions): Promise
   };
 }
 
-/** Whether it goes on. */
+/** Applies a decision, and returns whether to continue with the call. */
 function obey(ruling: Ruling, stream: ServerHttp2Stream): boolean {
   if (stream.destroyed || stream.closed) return false;
   switch (ruling.kind) {

@@ -1,4 +1,4 @@
-/** Whom plans act as, and the secret that their actions send: neither may get further than it should. */
+/** The plans' ServiceAccount and the Secret that their actions send, to test permissions and redaction. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pollFor } from '../support/poll.js';
@@ -10,17 +10,19 @@ import { insist, insistOnCreating } from './insist.js';
 import type { Report } from './oracle.js';
 import type { Plant } from './plant.js';
 
-/** The account of those plans that do not act as the controller. It has rights in its own namespace only. */
+/**
+ * The ServiceAccount of plans that do not use the controller's identity. It has permissions only in its own namespace.
+ */
 export const ACCOUNT = 'mover';
-/** The Secret that every HTTP action sends a value of. */
+/** The Secret whose value every HTTP action sends. */
 export const SECRET = { name: 'credentials', key: 'token' };
-/** Where the account may do nothing. */
+/** A namespace in which the ServiceAccount has no permissions. */
 export const FOREIGN_NAMESPACE = 'default';
 
 const CANARY = 'canary-5e1f6b0a9c3d';
 const FORMS = [CANARY, Buffer.from(CANARY).toString('base64').replace(/=+$/, '').slice(0, -1)];
 
-/** Makes account and secret in the namespace of the plans. */
+/** Creates the ServiceAccount and the Secret in the plans' namespace. */
 export async function createTenant(kube: KubeClient, namespace: string): Promise<void> {
   const every = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
   await insistOnCreating(() =>
@@ -41,14 +43,14 @@ export async function createTenant(kube: KubeClient, namespace: string): Promise
   );
 }
 
-/** The secret stands in no execution and in no history of its run. */
+/** Checks that the secret appears in neither the execution nor the history of its run. */
 export async function checkSecrecy(
   plant: Plant,
   { name, object, workflowId }: { name: string; object: unknown; workflowId: string },
   report: Report,
 ): Promise<void> {
   look(`execution ${name}`, JSON.stringify(object), report);
-  // Temporal is killed every now and then.
+  // Retry, because faults kill Temporal.
   const texts = await pollFor(
     `the history of ${workflowId}`,
     () => historyTexts(plant.temporal, workflowId).catch(() => undefined),
@@ -57,7 +59,7 @@ export async function checkSecrecy(
   look(`the history of ${workflowId}`, texts, report);
 }
 
-/** The secret stands in nothing else that anybody can read: definitions, snapshots, Events, logs. */
+/** Checks that the secret does not appear in plans, executions, snapshots, Events, ConfigMaps, Jobs or logs. */
 export async function checkSecrecyOfAll(plant: Plant, report: Report): Promise<void> {
   for (const [apiVersion, kind] of [
     [API_VERSION, 'DRPlan'],
@@ -78,5 +80,5 @@ function look(where: string, text: string, report: Report): void {
   const at = Math.max(...FORMS.map((form) => text.indexOf(form)));
   if (at < 0) return;
   const before = text.slice(Math.max(0, at - 100), at).replaceAll(/\s+/g, ' ');
-  report(`${where} shows a secret, after: ${before}`);
+  report(`${where} contains a secret, after: ${before}`);
 }

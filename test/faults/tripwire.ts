@@ -13,7 +13,7 @@ export interface Write {
   operation: string;
   isStatus: boolean;
   object: KubeObject & { status?: { phase?: string; status?: string } };
-  /** What is stored now. */
+  /** The currently stored object. */
   previous: Write['object'] | undefined;
 }
 
@@ -28,9 +28,10 @@ interface Review {
 }
 
 /**
- * An admission webhook on each API server. It holds a write just before it is stored, so the programs need no hooks for faults.
+ * Installs an admission webhook on each API server. It holds a write just before it is stored, so the components need
+ * no fault injection hooks.
  *
- * @param admit false: the write fails as if the server were unavailable
+ * @param admit returns false to fail the write as if the server were unavailable
  */
 export async function layTripwire(
   servers: Record<string, KubeClient>,
@@ -59,7 +60,7 @@ export async function layTripwire(
         JSON.stringify({
           apiVersion: 'admission.k8s.io/v1',
           kind: 'AdmissionReview',
-          response: { uid, allowed, status: { code: 503, message: 'struck' } },
+          response: { uid, allowed, status: { code: 503, message: 'a fault was injected' } },
         }),
       );
     };
