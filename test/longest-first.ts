@@ -2,7 +2,7 @@ import { relative } from 'node:path';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
 
-/** Files that take longest, so that none of them is what everybody waits for in the end. */
+/** The slowest test files. They start first, so that the run does not wait for one of them at the end. */
 const LONGEST = [
   'test/systems/placement.test.ts',
   'test/systems/migration.test.ts',
@@ -33,7 +33,7 @@ const LONGEST = [
   'test/actions/job-pods.test.ts',
 ];
 
-/** The longest files first, then those that failed before, then by the time they took, or by size. */
+/** Runs the slowest files first. The rest keep Vitest's order: previous failures, then by duration or size. */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number => {

@@ -1,7 +1,7 @@
 /**
- * Prepares a run of the integration tests: ends what earlier runs have left, and brings up the first stack, so that a
- * first build of its programs is seen. The other workers bring up theirs when they begin (`support/servers.ts`). With
- * DROVER_TEST_DATA_DIR a stack that runs already is used, and left alone.
+ * Global setup of the integration tests. It stops the leftovers of earlier runs and starts the first stack, so that the
+ * progress of a first build of its binaries is visible. The other test workers start their own stacks
+ * (`support/servers.ts`). With DROVER_TEST_DATA_DIR, the tests use a running stack and do not stop it.
  */
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
@@ -11,9 +11,9 @@ import { makeRoot, removeLeftovers, removeRoot } from './support/leftovers.js';
 declare module 'vitest' {
   export interface ProvidedContext {
     stacks: {
-      /** Folder of this run. */
+      /** The folder of this test run. */
       root: string;
-      /** Of a stack that is not ours. */
+      /** The data directory of an existing stack. */
       dataDir?: string;
     };
   }
@@ -24,7 +24,7 @@ export default async function setup(project: TestProject): Promise<() => Promise
     process.stderr.write(`[setup] ${line}\n`);
   };
   const left = await removeLeftovers();
-  if (left > 0) log(`ended what ${left} earlier runs had left`);
+  if (left > 0) log(`cleaned up the leftovers of ${left} earlier runs`);
   const root = await makeRoot();
   const dataDir = process.env.DROVER_TEST_DATA_DIR;
   project.provide('stacks', { root, ...(dataDir !== undefined && { dataDir }) });

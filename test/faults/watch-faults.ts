@@ -1,22 +1,22 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-/** What goes wrong with a watch. */
+/** The faults that can be injected into a watch. */
 export type WatchFault =
   /** The connection breaks. */
   | { kind: 'drop' }
-  /** The connection breaks as the next event is under way. */
+  /** The connection breaks while the next event is in transit. */
   | { kind: 'lose' }
-  /** The next event never arrives and nobody can know: what follows does arrive. */
+  /** The next event is silently dropped, and later events arrive. */
   | { kind: 'swallow' }
-  /** The server says that the version is too old: everything has to be listed again. */
+  /** The server reports that the resourceVersion is too old, so the client must relist. */
   | { kind: 'expire' }
-  /** Events arrive so much later: whoever reads its cache reads the past. */
+  /** Events are delayed by `ms` milliseconds, so the client's cache is stale. */
   | { kind: 'lag'; ms: number };
 
 /**
- * Passes a watch on, line by line.
+ * Forwards a watch line by line.
  *
- * @returns by which it can be struck
+ * @returns a function that injects a fault into it
  */
 export function tamperWatch(
   from: IncomingMessage,
@@ -41,7 +41,7 @@ export function tamperWatch(
       return;
     }
     const wait = Date.now() < lagUntil ? lagMs : 0;
-    // Late, but in order.
+    // Delayed events stay in order.
     order = order
       .then(() => (wait === 0 ? undefined : sleep(wait)))
       .then(() => {
