@@ -195,7 +195,7 @@ export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions
   const second = random
     .shuffle(kills)
     .slice(0, Math.floor(rest / 3))
-    .map(({ boundary, side, strike, skip: first }) => ({
+    .map(({ boundary, side, strike, skip: first }): Fault => ({
       boundary,
       side: sidesOf(boundary).find((other) => other !== side) ?? side,
       strike,
