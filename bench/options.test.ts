@@ -68,7 +68,10 @@ describe('the command line', () => {
     expect(run('latency')).not.toHaveProperty('peerVersion');
   });
   it.each([
-    [['latency', '--set', 'executions=5'], /no selected scenario has a size "executions"; available sizes: runs/],
+    [
+      ['latency', '--set', 'executions=5'],
+      /no selected scenario has a size "executions"; available sizes: runs/,
+    ],
     [['latency', '--runs', 'many'], /--runs many: must be a positive integer/],
     [['latency', '--set', 'runs'], /--set runs: expected NAME=VALUE/],
     [['latency', '--peer', 'argo'], /--peer argo: must be one of drover, bcs, kubevela/],

@@ -134,7 +134,9 @@ function read(argv: readonly string[], known: readonly Scenario[]): ParsedOption
     const have = scenarios.filter((scenario) => name in scenario.sizes);
     if (have.length > 0) continue;
     const all = [...new Set(scenarios.flatMap((scenario) => Object.keys(scenario.sizes)))];
-    throw new Error(`no selected scenario has a size "${name}"; available sizes: ${all.join(', ') || 'none'}`);
+    throw new Error(
+      `no selected scenario has a size "${name}"; available sizes: ${all.join(', ') || 'none'}`,
+    );
   }
   return {
     kind: 'run',

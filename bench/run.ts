@@ -129,7 +129,8 @@ async function open({ options, peer, progress, seen }: Frame): Promise<System> {
   try {
     seen.versions ??= await readVersions(system);
     const missing = await peer.missing(system.kube);
-    if (missing.length > 0) throw new Error(`${peer.title} is not installed in the cluster: ${missing.join('; ')}`);
+    if (missing.length > 0)
+      throw new Error(`${peer.title} is not installed in the cluster: ${missing.join('; ')}`);
     return system;
   } catch (error) {
     await system.close();
@@ -205,15 +206,13 @@ function checkNeeds({ name, needs }: Scenario, system: System, { kill, restart }
   if (needs === 'embedded' && system.embedded === undefined)
     throw new Error(`scenario "${name}" starts and stops the bridge: it needs the local environment`);
   if (needs === 'processes' && system.embedded === undefined && (kill === undefined || restart === undefined))
-    throw new Error(
-      `scenario "${name}" kills the controller: pass --kill COMMAND and --restart COMMAND`,
-    );
+    throw new Error(`scenario "${name}" kills the controller: pass --kill COMMAND and --restart COMMAND`);
 }
 
 /** Deletes the namespaces and waits until they are gone, so that the deletion does not affect the next measurement. */
 async function removeNamespaces({ system, progress }: Bench, names: readonly string[]): Promise<void> {
   const { kube } = system;
-  const step = progress.begin('deleting the scenario\'s objects');
+  const step = progress.begin("deleting the scenario's objects");
   try {
     const end = Date.now() + REMOVAL_MS;
     for (const name of names) await kube.delete({ apiVersion: 'v1', kind: 'Namespace', name });

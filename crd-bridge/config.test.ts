@@ -97,7 +97,9 @@ describe('bridge options', () => {
       kind: 'values',
       values: { 'mirror-debounce': 1_000, 'cache-check': 60_000 },
       warnings: [
-        expect.stringMatching(/^DROVER_CACHE_CHECK is deprecated and will be removed in the next release: .*remove it$/),
+        expect.stringMatching(
+          /^DROVER_CACHE_CHECK is deprecated and will be removed in the next release: .*remove it$/,
+        ),
         expect.stringMatching(/^--mirror-debounce is deprecated and will be removed in the next release: /),
       ],
     });

@@ -62,21 +62,21 @@ const service = matching(
 
 const RIGHTS = group('Authorization and identity', {
   'default-service-account': optional(account, {
-    means: 'ServiceAccount, in the plan\'s namespace, for plans that do not specify one',
-    see: 'authority.md',
+    means: "ServiceAccount, in the plan's namespace, for plans that do not specify one",
+    see: 'plans/permissions.md',
   }),
   authorization: setting(oneOf('Enforce', 'Warn', 'Off'), 'Enforce', {
     means: 'how admission handles requests from users who lack the required RBAC verbs',
-    see: 'authority.md',
+    see: 'plans/permissions.md',
   }),
   'unverified-approvals': setting(onOff, 'false', {
     means: 'without admission webhooks: accept answers to approvals although their author cannot be verified',
-    see: 'admission.md',
+    see: 'plans/admission.md',
   }),
   'gitops-executions': setting(oneOf('RequestedAt', 'AsBefore'), 'RequestedAt', {
     means:
       'RequestedAt: an execution managed by a GitOps tool must set spec.requestedAt; AsBefore: the field is optional',
-    see: 'concepts.md',
+    see: 'plans/concepts.md',
   }),
 });
 
@@ -85,14 +85,16 @@ const PACE = group('Concurrency and rate limits', {
   'start-window': setting(count(), '100', {
     means:
       'maximum number of started runs that no worker has picked up yet; further runs are queued and can be cancelled immediately',
-    see: 'operating.md#more-at-once-than-can-be-done-at-once',
+    see: 'operate/configuration.md#start-limiter',
   }),
   'mirror-rate': setting(count(), '25', {
     means:
       'target status updates per second for live runs beyond the first 30; with more runs, each reports less often, but at least every 5s',
   }),
   'mirror-interval': setting(wait, '500ms', { means: 'minimum interval between status updates of a stage' }),
-  'mirror-interval-large': setting(wait, '2s', { means: 'like --mirror-interval, for runs with more than 1,000 actions' }),
+  'mirror-interval-large': setting(wait, '2s', {
+    means: 'like --mirror-interval, for runs with more than 1,000 actions',
+  }),
   'mirror-begin': setting(wait, '1s', {
     means: 'minimum delay before the first status update of a stage',
     leaving: 'a stage that ends within a second reports once; use --mirror-rate to limit status updates',
@@ -109,7 +111,9 @@ const PACE = group('Concurrency and rate limits', {
 
 const TIMES = group('Timeouts and intervals', {
   'plan-wait': setting(wait, '30s', { means: 'how long to wait for a plan that has not been validated yet' }),
-  silence: setting(duration, '30s', { means: 'how long a run may send no update before the bridge checks it in Temporal' }),
+  silence: setting(duration, '30s', {
+    means: 'how long a run may send no update before the bridge checks it in Temporal',
+  }),
   'delete-wait': setting(wait, '2m', {
     means: 'how long a deleted execution waits for its cancelled run',
   }),
@@ -150,15 +154,16 @@ const RETENTION = group('Retention', {
   'history-limit': optional(count({ min: 0 }), {
     means: 'number of finished executions to keep for a plan that sets no limit',
     otherwise: 'all',
-    see: 'operating.md#removing-ended-executions',
+    see: 'operate/configuration.md#retention-of-finished-executions',
   }),
   'ttl-after-finished': optional(durationIn({ min: 0, max: Infinity }), {
     means: 'how long to keep a finished execution if neither it nor its plan sets a TTL',
     otherwise: 'forever',
-    see: 'operating.md#removing-ended-executions',
+    see: 'operate/configuration.md#retention-of-finished-executions',
   }),
   'snapshot-unused': setting(duration, '1h', {
-    means: 'how long to keep a snapshot that no execution references, counted from the last run started from it',
+    means:
+      'how long to keep a snapshot that no execution references, counted from the last run started from it',
   }),
   'retention-interval': setting(duration, '30s', {
     means: 'interval between checks for finished executions to delete',
@@ -168,8 +173,9 @@ const RETENTION = group('Retention', {
 
 const MIGRATIONS = group('Migrations', {
   'migration-namespaces': setting(listOf({ ...text, placeholder: 'name' }), GLOBAL_HUB_NAMESPACE, {
-    means: 'namespaces in which migrations are processed; any user who can create a migration there can move any cluster',
-    see: 'migration.md',
+    means:
+      'namespaces in which migrations are processed; any user who can create a migration there can move any cluster',
+    see: 'hub-migration/overview.md',
   }),
   'migration-queue': setting(oneOf('pair', 'global'), 'pair', {
     means: 'pair: one migration at a time per source and target; global: one migration at a time overall',
@@ -189,8 +195,9 @@ const PREVIOUS = group('Previous controller', {
     listOf({ ...text, placeholder: 'name' }),
     PREVIOUS_CONTROLLER_NAMES.join(','),
     {
-      means: 'substrings of Deployment names; nothing is started while a matching Deployment runs; empty disables the check',
-      see: 'migrating.md',
+      means:
+        'substrings of Deployment names; nothing is started while a matching Deployment runs; empty disables the check',
+      see: 'plans/from-bcs-drplan-controller.md',
     },
   ),
   'previous-controller-namespace': optional(
@@ -208,13 +215,13 @@ export const WEBHOOK = group('Admission', {
   'webhook-port': optional(port, {
     means: 'port of the admission webhooks',
     otherwise: 'no admission',
-    see: 'admission.md',
+    see: 'plans/admission.md',
   }),
   'webhook-host': setting(host, '127.0.0.1', {
     means: 'bind address of the admission webhooks; use 0.0.0.0 in a pod',
   }),
   'webhook-service': setting(service, 'drover-webhook:443', {
-    means: 'Service in the bridge\'s namespace through which the API server reaches the webhooks',
+    means: "Service in the bridge's namespace through which the API server reaches the webhooks",
   }),
   'webhook-url': optional(httpsUrl, {
     means: 'https URL through which the API server reaches the webhooks, instead of the Service',
@@ -242,9 +249,10 @@ export const WEBHOOK = group('Admission', {
 
 const CODEC = group('Codec endpoint', {
   'codec-port': optional(port, {
-    means: 'port of the endpoint that decodes encrypted payloads for authorized Web UI users; requires --encryption-keys',
+    means:
+      'port of the endpoint that decodes encrypted payloads for authorized Web UI users; requires --encryption-keys',
     otherwise: 'none',
-    see: 'encryption.md',
+    see: 'operate/encryption.md',
   }),
   'codec-host': setting(host, '127.0.0.1', {
     means: 'bind address of the codec endpoint; use 0.0.0.0 in a pod',

@@ -53,7 +53,11 @@ export async function checkSwitchover(places: Places, name: string): Promise<Che
       (actions.find((action) => action.name === 'wait-drained')?.retryCount ?? 0) > 0,
       'it was not retried',
     ),
-    equal('plan Executed, with no current execution', { phase: 'Executed', current: undefined }, planOf(plan)),
+    equal(
+      'plan Executed, with no current execution',
+      { phase: 'Executed', current: undefined },
+      planOf(plan),
+    ),
     equal('traffic: all to site-b, maintenance off', trafficTo('site-b'), shop.traffic),
     ...checkEffects(effects, execution, { forward: 4, undo: 0 }),
     equal(
@@ -107,7 +111,11 @@ export async function checkRevert(
     ),
     equal('condition FullyReverted=True', 'True', conditionOf(revert, 'FullyReverted')),
     equal('the execution references its revert', names.revert, execution.status?.revertedBy?.name),
-    equal('plan Ready again, with no current execution', { phase: 'Ready', current: undefined }, planOf(plan)),
+    equal(
+      'plan Ready again, with no current execution',
+      { phase: 'Ready', current: undefined },
+      planOf(plan),
+    ),
     equal('history: the revert, then the execution', [names.revert, names.execution], historyOf(plan)),
     ...checkEffects(effects, execution, { forward: 4, undo: 4 }),
     equal(

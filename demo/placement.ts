@@ -53,7 +53,9 @@ async function loseEast(demo: Demo): Promise<void> {
   const available = since();
   await retail.writesOn('shop', 'west');
   const peer = conditionOf(await retail.control('shop'), 'PeerReady');
-  report([check('shop writes on west and reports that its peer is not ready', peer?.status === 'False', peer)]);
+  report([
+    check('shop writes on west and reports that its peer is not ready', peer?.status === 'False', peer),
+  ]);
   await placement(demo, 'describe', 'shop');
 
   heading('4. East recovers and is cleaned up');

@@ -77,11 +77,7 @@ async function applyFirst(tools: DemoTools, hook: DemoService): Promise<void> {
       first.status?.changesAdd === 4 && first.status.answers?.length === 1,
       first.status,
     ),
-    check(
-      'the gate passed',
-      first.status?.taskResults?.[0]?.status === 'passed',
-      first.status?.taskResults,
-    ),
+    check('the gate passed', first.status?.taskResults?.[0]?.status === 'passed', first.status?.taskResults),
     check('app was applied automatically', app.status?.phase === 'applied', app.status),
     check('app has the subnets of network', app.status?.resources?.length === 3, app.status?.resources),
     check(
@@ -125,9 +121,7 @@ async function passGate(tools: DemoTools): Promise<void> {
   await kube.as({ user: 'alice', groups: ['system:masters'] }).create(run);
   await tf(tools, 5, 'watch', 'south');
   const stopped = await readRun(kube, 'south');
-  report([
-    check('the gate failed', stopped.status?.taskResults?.[0]?.status === 'failed', stopped.status),
-  ]);
+  report([check('the gate failed', stopped.status?.taskResults?.[0]?.status === 'failed', stopped.status)]);
   await tf(tools, 0, 'override', 'south', 'few-destroyed', '--comment', 'the move is agreed', '--yes');
   await tf(tools, 5, 'watch', 'south');
   await tf(tools, 0, 'approve', 'south', '--watch', '--yes');
@@ -209,7 +203,9 @@ async function loseWorker(tools: DemoTools): Promise<void> {
 
 async function loseEngine(tools: DemoTools): Promise<void> {
   const { kube, paths, out, heading, report } = tools;
-  heading('7. The runner and the engine are killed: the result is unknown until a reconcile run determines it');
+  heading(
+    '7. The runner and the engine are killed: the result is unknown until a reconcile run determines it',
+  );
   const uid = await beginSlowApply(tools, 'lost', 2);
   out(`  killed processes ${(await killApply(paths, uid)).join(', ')}`);
   await tf(tools, 1, 'watch', 'lost');
@@ -217,7 +213,11 @@ async function loseEngine(tools: DemoTools): Promise<void> {
   await tf(tools, 0, 'describe', 'workspace/network');
   report([
     check('the result of the apply is unknown', lost.status?.phase === 'apply_unknown', lost.status),
-    check('the status lists the resources in doubt', (lost.status?.inDoubt?.length ?? 0) > 0, lost.status?.inDoubt),
+    check(
+      'the status lists the resources in doubt',
+      (lost.status?.inDoubt?.length ?? 0) > 0,
+      lost.status?.inDoubt,
+    ),
   ]);
   await until(
     'the reconcile run',

@@ -8,6 +8,7 @@ import type { KubeObject } from './object.js';
  */
 export async function readClusterUid(kube: KubeClient): Promise<string> {
   const namespace = await kube.get<KubeObject>({ apiVersion: 'v1', kind: 'Namespace', name: 'kube-system' });
-  if (namespace?.metadata.uid === undefined) throw new Error('namespace kube-system not found in the cluster');
+  if (namespace?.metadata.uid === undefined)
+    throw new Error('namespace kube-system not found in the cluster');
   return namespace.metadata.uid;
 }

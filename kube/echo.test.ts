@@ -46,7 +46,7 @@ it.each([
   [
     'the result of a merge patch on a Secret',
     ' "" is invalid: patch: Invalid value: "{\\"data\\":{\\"a\\":\\"c2VjcmV0\\"},\\"x\\":\\"\\\\\\"q\\"}": strict decoding error: unknown field "dta"',
-    "the patch does not match the schema: strict decoding error: unknown field \"dta\"",
+    'the patch does not match the schema: strict decoding error: unknown field "dta"',
   ],
   [
     'the patch result in an error cause',
@@ -56,7 +56,7 @@ it.each([
   [
     'a strategic merge patch',
     ' "" is invalid: patch: Invalid value: "map[data:map[pin:1234]]": cannot convert int64 to string',
-    "the patch does not match the schema: cannot convert int64 to string",
+    'the patch does not match the schema: cannot convert int64 to string',
   ],
   [
     'a value in a server-side apply error',
@@ -66,7 +66,7 @@ it.each([
   [
     'a list item without its merge key',
     'map: map[value:hunter2] does not contain declared merge key: name',
-    "a list item has no name",
+    'a list item has no name',
   ],
 ])('removes %s', (_what, message, clean) => {
   expect(withoutEcho(message)).toBe(clean);

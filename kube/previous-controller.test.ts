@@ -31,10 +31,14 @@ async function isHeld(lease: { renewed?: number; written?: number; holder?: stri
   return (await findPreviousController(kube, { names: [] })).length === 1;
 }
 
-describe('the previous controller\'s leader Lease', () => {
+describe("the previous controller's leader Lease", () => {
   it.each([
     ['is held if just renewed', { renewed: 2, written: 2 }, true],
-    ['is held if just renewed by a holder whose clock is five minutes behind', { renewed: 302, written: 2 }, true],
+    [
+      'is held if just renewed by a holder whose clock is five minutes behind',
+      { renewed: 302, written: 2 },
+      true,
+    ],
     ['is held if just renewed by a holder whose clock is ahead', { renewed: -298, written: 2 }, true],
     ['is held if renewed within twice the lease duration', { renewed: 29, written: 29 }, true],
     ['is not held if renewed longer ago', { renewed: 31, written: 31 }, false],

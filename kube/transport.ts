@@ -278,11 +278,14 @@ async function sized<T>(wire: Wire, raw: RawRequest): Promise<{ value: T; bytes:
   } catch (error) {
     if (error instanceof KubeError) throw error;
     if (raw.signal?.aborted === true) throw raw.signal.reason ?? error;
-    throw new KubeError(`${shown} did not complete its response to ${raw.method} ${raw.path}: ${describe(error)}`, {
-      code: 0,
-      reason: 'Unreachable',
-      cause: error,
-    });
+    throw new KubeError(
+      `${shown} did not complete its response to ${raw.method} ${raw.path}: ${describe(error)}`,
+      {
+        code: 0,
+        reason: 'Unreachable',
+        cause: error,
+      },
+    );
   }
 }
 

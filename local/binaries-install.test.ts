@@ -92,17 +92,14 @@ it.each([
   ],
   ['crashes', 'exit 70', 'it exited with 70'],
   ['installs nothing', 'exit 0', 'the package kubernetes-server did not install kube-apiserver'],
-])(
-  'reports a conda client that %s in one line, cleans up, and builds instead',
-  async (_, text, cause) => {
-    await script('micromamba', text);
-    expect(await install(CONTROL_PLANE)).toEqual(['1.36.3', '1.36.3', '1.36.3']);
-    expect(notices).toEqual([
-      `${folder}/bin/micromamba failed (${cause}), so slower sources are used; fix the client or its access to conda-forge for a faster start`,
-    ]);
-    expect((await readdir(cacheDir(env))).filter((name) => name.startsWith('conda'))).toEqual([]);
-  },
-);
+])('reports a conda client that %s in one line, cleans up, and builds instead', async (_, text, cause) => {
+  await script('micromamba', text);
+  expect(await install(CONTROL_PLANE)).toEqual(['1.36.3', '1.36.3', '1.36.3']);
+  expect(notices).toEqual([
+    `${folder}/bin/micromamba failed (${cause}), so slower sources are used; fix the client or its access to conda-forge for a faster start`,
+  ]);
+  expect((await readdir(cacheDir(env))).filter((name) => name.startsWith('conda'))).toEqual([]);
+});
 
 it('discards a binary from conda that reports the wrong version', async () => {
   await conda('conda', '1.30.0');

@@ -41,14 +41,17 @@ describe('a data directory', () => {
   });
 
   // File permissions do not apply to root.
-  it.skipIf(process.getuid?.() === 0)('that is not writable is reported with a readable message', async () => {
-    await chmod(folder, 0o500);
-    for (const dataDir of [folder, join(folder, 'new')]) {
-      const problem = `${folder} cannot be written: permission denied`;
-      await expect(makeDataDir(dataDir)).rejects.toThrow(problem);
-      expect(await doctor({ dataDir })).toContainEqual(
-        expect.objectContaining({ subject: 'data dir', level: 'problem', message: problem }),
-      );
-    }
-  });
+  it.skipIf(process.getuid?.() === 0)(
+    'that is not writable is reported with a readable message',
+    async () => {
+      await chmod(folder, 0o500);
+      for (const dataDir of [folder, join(folder, 'new')]) {
+        const problem = `${folder} cannot be written: permission denied`;
+        await expect(makeDataDir(dataDir)).rejects.toThrow(problem);
+        expect(await doctor({ dataDir })).toContainEqual(
+          expect.objectContaining({ subject: 'data dir', level: 'problem', message: problem }),
+        );
+      }
+    },
+  );
 });

@@ -155,7 +155,7 @@ describe('the downloader', () => {
 });
 
 describe('goTarget', () => {
-  it('maps platforms to Go\'s OS and architecture names', () => {
+  it("maps platforms to Go's OS and architecture names", () => {
     expect(goTarget('darwin', 'arm64')).toEqual({ os: 'darwin', arch: 'arm64' });
     expect(goTarget('linux', 'x64')).toEqual({ os: 'linux', arch: 'amd64' });
     expect(() => goTarget('win32', 'x64')).toThrow(/Linux and macOS.*win32 x64/);

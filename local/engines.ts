@@ -38,7 +38,8 @@ export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]>
       subject: 'engine',
       level: 'warning',
       message: `${path} is not used: ${reason}`,
-      advice: 'fix DROVER_ENGINES: it must list binaries, or directories with binaries named terraform… or tofu…',
+      advice:
+        'fix DROVER_ENGINES: it must list binaries, or directories with binaries named terraform… or tofu…',
     })),
     ...(engines.length > 0
       ? []

@@ -51,7 +51,8 @@ export function parseKubeconfig(text: string): { server: string; ca: string; cer
   const cluster = config.clusters[0]?.cluster;
   const user = config.users[0]?.user;
   const decode = (value: string | undefined): string => Buffer.from(value ?? '', 'base64').toString('utf8');
-  if (cluster?.['server'] === undefined || user === undefined) throw new Error('not a kubeconfig written by Drover');
+  if (cluster?.['server'] === undefined || user === undefined)
+    throw new Error('not a kubeconfig written by Drover');
   return {
     server: cluster['server'],
     ca: decode(cluster['certificate-authority-data']),

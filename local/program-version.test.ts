@@ -35,6 +35,6 @@ describe('a binary on the PATH', () => {
   it('is rejected with a reason if it is too old, has a different major version, or reports no version', () => {
     expect(refuseVersion('kube-apiserver', [1, 30, 9])).toBe('version 1.30.9 is older than 1.31.0');
     expect(refuseVersion('temporal', [2, 0, 0])).toBe('version 2.0.0: only 1.x is known to work');
-    expect(refuseVersion('etcd', undefined)).toBe("it does not report its version");
+    expect(refuseVersion('etcd', undefined)).toBe('it does not report its version');
   });
 });

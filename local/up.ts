@@ -97,9 +97,7 @@ export async function up(options: UpOptions): Promise<UpResult> {
     throw new Error('both a kubeconfig file and the current cluster were specified; use only one');
   }
   if (options.operator !== undefined && (options.kubeconfig !== undefined || options.useCurrentCluster))
-    throw new Error(
-      'an operator with a simulated database requires the embedded control plane',
-    );
+    throw new Error('an operator with a simulated database requires the embedded control plane');
   await makeDataDir(paths.root);
   const onWait = (pid: number): void =>
     options.progress({

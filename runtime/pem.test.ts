@@ -38,13 +38,15 @@ const pem = (text: string) => ({ called: 'it', text });
 describe('externally managed certificates', () => {
   it('must be a matching pair within the validity period', () => {
     expect(checkPair(pem(client.cert), pem(client.key), now).subject).toContain('CN=c');
-    expect(() => checkPair(pem(client.cert), pem(client.key), later)).toThrow(
-      /it expired on .*renew it/,
+    expect(() => checkPair(pem(client.cert), pem(client.key), later)).toThrow(/it expired on .*renew it/);
+    expect(() => checkPair(pem(client.cert), pem(client.key), new Date(0))).toThrow(
+      /is not valid before .*: replace it/,
     );
-    expect(() => checkPair(pem(client.cert), pem(client.key), new Date(0))).toThrow(/is not valid before .*: replace it/);
     expect(() => checkPair(pem(client.cert), pem(other.key), now)).toThrow(/does not match/);
     expect(() => checkPair(pem('x'), pem(client.key), now)).toThrow('it is not a PEM certificate');
-    expect(() => checkPair(pem(client.cert), pem('x'), now)).toThrow('it is not an unencrypted PEM private key');
+    expect(() => checkPair(pem(client.cert), pem('x'), now)).toThrow(
+      'it is not an unencrypted PEM private key',
+    );
     expect(() => readPem(join(folder, 'nowhere'), 'it')).toThrow(/cannot read it: no such file/);
   });
 

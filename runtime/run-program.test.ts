@@ -65,7 +65,9 @@ it('runs with its options, warns about deprecated ones, and exits with code 0', 
     return Promise.resolve();
   });
   expect(await ended).toBe(0);
-  expect(written.log).toMatch(/"level":40,.*--old is deprecated and will be removed in the next release.*\n.*"places":3/);
+  expect(written.log).toMatch(
+    /"level":40,.*--old is deprecated and will be removed in the next release.*\n.*"places":3/,
+  );
 });
 
 it('exits with code 1 and logs the cause of a fatal error', async () => {

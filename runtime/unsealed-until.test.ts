@@ -13,7 +13,7 @@ it('accepts a deadline for unsealed runs that is at most 24 hours ahead', () => 
   });
   for (const text of ['', 'forever', '24h', '7', '2026-11-30']) {
     expect(readUnsealedUntil(text, now), text).toEqual({
-      problem: "must be a timestamp such as 2026-11-29T10:00:00Z",
+      problem: 'must be a timestamp such as 2026-11-29T10:00:00Z',
     });
   }
 });

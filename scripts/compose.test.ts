@@ -44,15 +44,18 @@ test.each(waiting)('$name depends on existing services, with conditions that can
   }
 });
 
-test.each(all)('$name has a health check unless it is one-shot, mounts existing sources, and listens only on loopback', ({ service }) => {
-  if (!oneShot(service)) expect(service.healthcheck?.test.length).toBeGreaterThan(1);
-  for (const mount of service.volumes ?? []) {
-    const [source = ''] = mount.split(':');
-    if (source.startsWith('.')) expect(existsSync(root + source)).toBe(true);
-    else if (!source.startsWith('$')) expect(Object.keys(volumes)).toContain(source);
-  }
-  for (const port of service.ports ?? []) expect(port).toMatch(/^127\.0\.0\.1:/);
-});
+test.each(all)(
+  '$name has a health check unless it is one-shot, mounts existing sources, and listens only on loopback',
+  ({ service }) => {
+    if (!oneShot(service)) expect(service.healthcheck?.test.length).toBeGreaterThan(1);
+    for (const mount of service.volumes ?? []) {
+      const [source = ''] = mount.split(':');
+      if (source.startsWith('.')) expect(existsSync(root + source)).toBe(true);
+      else if (!source.startsWith('$')) expect(Object.keys(volumes)).toContain(source);
+    }
+    for (const port of service.ports ?? []) expect(port).toMatch(/^127\.0\.0\.1:/);
+  },
+);
 
 test('the bridge and the worker accept their environment variables', () => {
   const settings = (name: string): Record<string, string> => services[name]?.environment ?? {};

@@ -76,7 +76,8 @@ async function build(root: string): Promise<void> {
   if ((await run(root, bin('tsc'), ['-p', 'tsconfig.build.json'])) !== 0) {
     throw new Error('the mutated source does not compile: a mutation must change only behavior');
   }
-  if ((await run(root, process.execPath, ['dist/scripts/bundle.js'])) !== 0) throw new Error('bundling failed');
+  if ((await run(root, process.execPath, ['dist/scripts/bundle.js'])) !== 0)
+    throw new Error('bundling failed');
 }
 
 async function notices(root: string, guard: Guard): Promise<boolean> {
@@ -99,7 +100,8 @@ async function notices(root: string, guard: Guard): Promise<boolean> {
       );
     case 'faults': {
       await build(root);
-      if ((await run(root, bin('tsc'), ['-p', 'tsconfig.faults.json'])) !== 0) throw new Error('the fault harness does not compile');
+      if ((await run(root, bin('tsc'), ['-p', 'tsconfig.faults.json'])) !== 0)
+        throw new Error('the fault harness does not compile');
       return (await run(root, process.execPath, ['dist/test/faults/main.js', ...guard.args])) === 1;
     }
   }

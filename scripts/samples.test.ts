@@ -46,7 +46,7 @@ test('the NetworkPolicy for actions excludes Temporal and Drover, by IP block an
   expect(namespaces?.values).toEqual(expect.arrayContaining(['temporal', 'drover-system']));
 });
 
-test('the sample worker is configured with the Temporal Web UI and the bridge\'s Service', async () => {
+test("the sample worker is configured with the Temporal Web UI and the bridge's Service", async () => {
   const worker = (await read('programs/worker.yaml')).find(({ kind }) => kind === 'Deployment');
   const env = worker?.spec.template?.spec.containers[0]?.env ?? [];
   const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));

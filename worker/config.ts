@@ -36,41 +36,48 @@ const label = matching(
 const EGRESS = group('Network access of actions', {
   site: optional(matching('name', 'at most 63 lowercase letters, digits and "-"', SITE_NAME), {
     means: 'run as a site worker, which executes only the actions that name this site',
-    see: 'actions.md#workers-near-a-site-site',
+    see: 'plans/actions.md#run-an-action-at-a-site',
   }),
   'egress-allow': setting(hosts, '', {
     means: 'host names, *.domain, addresses or CIDRs; if set, HTTP actions can reach only these',
-    see: 'operating.md#what-actions-reach',
+    see: 'operate/configuration.md#egress-from-actions',
   }),
-  'egress-deny': setting(hosts, '', { means: 'hosts that HTTP actions can never reach, in the same format; overrides --egress-allow' }),
+  'egress-deny': setting(hosts, '', {
+    means: 'hosts that HTTP actions can never reach, in the same format; overrides --egress-allow',
+  }),
   'egress-never': setting(listOf(place), '', {
     means:
       'Drover endpoints, as HOST:PORT or URL, that no action can reach even if allowed; HOST may be a name, *.domain, an address or a CIDR',
-    see: 'operating.md#what-actions-reach',
+    see: 'operate/configuration.md#egress-from-actions',
   }),
   'temporal-ui': optional(place, {
     means: 'address of the Temporal Web UI, which no action can reach',
     otherwise: "ports 8233 and 8080 of Temporal's host",
   }),
-  'egress-allow-loopback': setting(onOff, 'false', { means: 'allow HTTP actions to reach loopback addresses' }),
+  'egress-allow-loopback': setting(onOff, 'false', {
+    means: 'allow HTTP actions to reach loopback addresses',
+  }),
 });
 
 const CAPACITY = group('Capacity', {
   'max-activities': setting(slots, '200', {
     means: 'maximum number of concurrent actions',
-    see: 'sizing.md',
+    see: 'operate/sizing.md',
   }),
-  'max-waits': setting(slots, '1000', { means: 'maximum number of concurrent waits for objects; they do not count toward --max-activities' }),
+  'max-waits': setting(slots, '1000', {
+    means: 'maximum number of concurrent waits for objects; they do not count toward --max-activities',
+  }),
   'max-cached-workflows': setting(slots, '500', {
     means: 'maximum number of workflows cached in memory between tasks',
-    see: 'performance.md',
+    see: 'dev/defaults.md',
   }),
   'max-workflow-tasks': setting(slots, '40', {
     means: 'maximum number of concurrent workflow tasks',
     leaving: 'workflow tasks all run on one core; add workers for more throughput',
   }),
   'shutdown-grace-seconds': setting(count({ min: 0, max: 3600 }), '30', {
-    means: 'how long running actions may continue after SIGTERM; set the pod\'s grace period 15 seconds longer',
+    means:
+      "how long running actions may continue after SIGTERM; set the pod's grace period 15 seconds longer",
   }),
 });
 
@@ -79,17 +86,17 @@ const BUILDS = group('Builds', {
     means: 'build ID of this worker',
     otherwise: 'version and digest of the workflow code',
     variables: ['DROVER_BUILD_ID', 'TEMPORAL_WORKER_BUILD_ID'],
-    see: 'upgrading.md#builds',
+    see: 'operate/upgrading.md#builds',
   }),
   'pin-runs': setting(onOff, 'false', {
     means: 'pin each run to the build that started it',
-    see: 'upgrading.md#several-builds-beside-each-other',
+    see: 'operate/upgrading.md#pin-runs-to-a-build',
   }),
   'deployment-name': optional(
     { ...text, placeholder: 'name' },
     {
       means:
-        'Worker Deployment name, as set by Temporal\'s worker controller; runs are then pinned, and the current build is chosen externally',
+        "Worker Deployment name, as set by Temporal's worker controller; runs are then pinned, and the current build is chosen externally",
       otherwise: 'one per cluster',
       variables: ['TEMPORAL_DEPLOYMENT_NAME'],
     },
@@ -107,19 +114,19 @@ const BUILDS = group('Builds', {
 
 const IAC = group('Terraform runs', {
   'iac-work-dir': optional(path, {
-    means: 'directory that holds this host\'s operations and its name; must not be readable by other users',
+    means: "directory that holds this host's operations and its name; must not be readable by other users",
   }),
   'iac-local-execution': setting(onOff, 'false', {
-    means: 'run the engines of workspaces with executionMode local on this host, as the worker\'s user',
-    see: 'terraform-hosts.md',
+    means: "run the engines of workspaces with executionMode local on this host, as the worker's user",
+    see: 'terraform/hosts.md',
   }),
   'iac-pool': optional(label, {
     means:
       'run as an agent of this pool, which only runs the engines of workspaces that name it; needs no Kubernetes access',
-    see: 'terraform-hosts.md#agents',
+    see: 'terraform/hosts.md#agents',
   }),
   'iac-cluster': optional(matching('id', '8 hexadecimal digits', /^[0-9a-f]{8}$/), {
-    means: 'for an agent: first eight characters of the UID of the cluster\'s kube-system namespace',
+    means: "for an agent: first eight characters of the UID of the cluster's kube-system namespace",
   }),
   'iac-max-operations': optional(count({ max: 1000 }), {
     means: 'maximum number of concurrent engines on this host',
@@ -183,6 +190,7 @@ function siteProblems(values: WorkerConfig): string[] {
   return (['pin-runs', 'deployment-name', 'iac-local-execution', 'iac-pool'] as const)
     .filter((name) => (values[name] ?? false) !== false)
     .map(
-      (name) => `--site and --${name} are mutually exclusive: a site worker executes only the actions of its site`,
+      (name) =>
+        `--site and --${name} are mutually exclusive: a site worker executes only the actions of its site`,
     );
 }

@@ -1,4 +1,3 @@
-
 /**
  * Why an attempt's signal was aborted. On `cancelled` and `timeout`, the attempt must stop its effect. On `shutdown`
  * (the worker is stopping, or Temporal has abandoned this attempt) and `paused`, it must leave the effect running for

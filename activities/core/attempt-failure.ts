@@ -1,4 +1,3 @@
-
 /**
  * What a failed attempt knows about the effect identified by its idempotency key.
  * - `Unclear`: the effect may exist, or may still happen.

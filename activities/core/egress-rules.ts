@@ -58,9 +58,9 @@ const REFUSED_RANGES: Record<string, string> = {
  */
 const CONTROL_PLANE_PORTS = new Set([2379, 2380, 10250, 10255, 10257, 10259, 7233, 7243]);
 /** Appended only to rejections that the allow list can override. */
-const LISTING = '; an administrator can add it to the worker\'s egress allow list, DROVER_EGRESS_ALLOW';
+const LISTING = "; an administrator can add it to the worker's egress allow list, DROVER_EGRESS_ALLOW";
 const LISTING_ADDRESS =
-  '; an administrator can add the address to the worker\'s egress allow list, DROVER_EGRESS_ALLOW';
+  "; an administrator can add the address to the worker's egress allow list, DROVER_EGRESS_ALLOW";
 /** Whether a rejection message says that the allow list can override it. */
 export const isListable = (refusal: string): boolean =>
   [LISTING, LISTING_ADDRESS].some((words) => refusal.endsWith(words));

@@ -165,14 +165,14 @@ describe('connections', () => {
     expect(refusal('http://x.example/', { never })).not.toContain(hint);
   });
 
-  it('blocks the cluster\'s own API on every loopback address, even if loopback is allowed [SEC5]', async () => {
+  it("blocks the cluster's own API on every loopback address, even if loopback is allowed [SEC5]", async () => {
     const options = { allowLoopback: true, apiServers: [`https://127.0.0.1:${port}`] };
     expect(await reach('127.0.0.1', loopback, options)).toContain("cluster's own API");
     const other: Resolve = () => Promise.resolve([{ address: '127.0.0.2', family: 4 }]);
     expect(await reach('other.example', other, options)).toContain("cluster's own API");
   });
 
-  it('blocks the cluster\'s own API when its URL uses a host name [SEC5] [S1.6]', async () => {
+  it("blocks the cluster's own API when its URL uses a host name [SEC5] [S1.6]", async () => {
     const options = { allowLoopback: true, apiServers: [`https://api.internal:${port}`] };
     expect(await reach('innocent.example', loopback, options)).toContain("cluster's own API");
   });
@@ -235,7 +235,7 @@ describe("Drover's own endpoints", () => {
     'http://[fd12::1]:7243/',
     ...own.map((address) => `http://${address}:7233/`),
   ])('blocks %s regardless of the allow list [SEC5]', (url) => {
-    expect(refusal(url, options)).toContain('actions cannot reach Drover\'s own endpoints');
+    expect(refusal(url, options)).toContain("actions cannot reach Drover's own endpoints");
   });
 
   it.each([

@@ -160,7 +160,11 @@ function pinned(addresses: { address: string; family: number }[]): LookupFunctio
     const fit = addresses.filter(({ family }) => wanted === undefined || family === wanted);
     const [first] = fit;
     if (first === undefined) {
-      callback(Object.assign(new Error('no address of the requested IP family'), { code: 'ENOTFOUND' }), '', 0);
+      callback(
+        Object.assign(new Error('no address of the requested IP family'), { code: 'ENOTFOUND' }),
+        '',
+        0,
+      );
     } else if (options.all === true) {
       callback(null, fit);
     } else {

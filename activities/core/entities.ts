@@ -14,7 +14,10 @@ export function createEntityActivities({ verify }: Pick<Sealer, 'verify'>): Enti
     const unknown = seals.find((seal) => seal.kind === 'unknownKey');
     // The key may be newer than the worker's keyring.
     if (unknown !== undefined)
-      throw ApplicationFailure.retryable(`the worker does not have key "${unknown.keyId}" yet`, 'SealKeyUnknown');
+      throw ApplicationFailure.retryable(
+        `the worker does not have key "${unknown.keyId}" yet`,
+        'SealKeyUnknown',
+      );
     return seals.every((seal) => seal.kind === 'sealed')
       ? { kind: 'vouched' }
       : { kind: 'refused', message: 'not authorized by the bridge: the seal is invalid' };

@@ -112,7 +112,8 @@ function tlsFault(error: unknown, code: string): Fault {
   if (NO_TLS.test(code)) {
     return {
       reason: 'TLSError',
-      detail: 'the server does not speak TLS on this port; use http in the URL, or the port that serves https',
+      detail:
+        'the server does not speak TLS on this port; use http in the URL, or the port that serves https',
     };
   }
   const said =

@@ -7,7 +7,7 @@ const listed = (options: Partial<Parameters<typeof ownPlaces>[0]>): string[] =>
   );
 
 describe('the endpoints that actions cannot reach', () => {
-  it('include Temporal\'s frontend, its HTTP API and, unless configured, the default Web UI ports', () => {
+  it("include Temporal's frontend, its HTTP API and, unless configured, the default Web UI ports", () => {
     expect(listed({})).toEqual([
       'temporal.example:17233',
       'temporal.example:7233',
@@ -23,7 +23,7 @@ describe('the endpoints that actions cannot reach', () => {
     expect(found).not.toContain('temporal.example:8080');
   });
 
-  it('include the worker\'s own ports and the configured endpoints', () => {
+  it("include the worker's own ports and the configured endpoints", () => {
     expect(listed({ workerPorts: [8081, 9090], never: [{ host: 'codec', port: 8234 }] })).toEqual(
       expect.arrayContaining(['127.0.0.1:8081', '127.0.0.1:9090', 'codec:8234']),
     );

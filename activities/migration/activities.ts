@@ -70,5 +70,7 @@ function actingClient({ kube, account, controllerIdentity }: MigrationDeps): Kub
   if (account !== undefined)
     return kube.as({ user: `system:serviceaccount:${account.namespace}:${account.name}` });
   if (controllerIdentity) return kube;
-  throw new Refused('no ServiceAccount is configured for migrations; start it with --migration-service-account');
+  throw new Refused(
+    'no ServiceAccount is configured for migrations; start it with --migration-service-account',
+  );
 }

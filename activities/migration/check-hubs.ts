@@ -22,7 +22,9 @@ export async function checkHubs(context: GlobalContext): Promise<Objection[]> {
       messages.push(`hub ${to} does not have the managed-serviceaccount add-on; enable it`);
     const [one, other] = [linkOf(source).transport, linkOf(target).transport];
     if (source !== undefined && one !== other)
-      messages.push(`hub ${from} uses transport ${one} but hub ${to} uses ${other}; both must use the same transport`);
+      messages.push(
+        `hub ${from} uses transport ${one} but hub ${to} uses ${other}; both must use the same transport`,
+      );
   }
   return messages.map((message) => ({ reason: 'HubClusterInvalid', message }));
 }

@@ -50,7 +50,10 @@ function unless(seals: readonly SealState[], message: string): NotSealed | undef
   const unknown = seals.find((seal) => seal.kind === 'unknownKey');
   // The key may be newer than the worker's keyring.
   if (unknown !== undefined)
-    throw ApplicationFailure.retryable(`this worker does not have seal key "${unknown.keyId}" yet`, 'SealKeyUnknown');
+    throw ApplicationFailure.retryable(
+      `this worker does not have seal key "${unknown.keyId}" yet`,
+      'SealKeyUnknown',
+    );
   return seals.every((seal) => seal.kind === 'sealed') ? undefined : notSealed(message);
 }
 
@@ -65,7 +68,8 @@ export async function refuseOutdated(
   { entity, desired, retire }: PlacementAuthority<unknown>,
   object: Pick<DRPlacementControl, 'metadata'> | undefined,
 ): Promise<NotSealed | undefined> {
-  if (object === undefined) return retire === undefined ? notSealed(`${entity.name} no longer exists`) : undefined;
+  if (object === undefined)
+    return retire === undefined ? notSealed(`${entity.name} no longer exists`) : undefined;
   if (object.metadata.uid !== entity.uid)
     return notSealed(`${entity.name} was replaced by another object with uid ${object.metadata.uid ?? ''}`);
   const recorded = annotatedEpoch(object.metadata);
@@ -80,9 +84,7 @@ export async function refuseOutdated(
     recorded.epoch > entity.epoch ||
     (await firstRunOf(asking)) !== recorded.firstRunId
   )
-    return notSealed(
-      `${entity.name} is managed by run ${recorded.firstRunId} of "${recorded.workflowId}"`,
-    );
+    return notSealed(`${entity.name} is managed by run ${recorded.firstRunId} of "${recorded.workflowId}"`);
   const plan = planOf(object);
   // A plan for a generation that the object has not reached is forged.
   const isNewer =
@@ -90,7 +92,9 @@ export async function refuseOutdated(
     plan.generation > desired.generation &&
     plan.generation <= (object.metadata.generation ?? 0);
   return isNewer
-    ? notSealed(`the recorded plan is for generation ${plan.generation}, but the caller is at ${desired.generation}`)
+    ? notSealed(
+        `the recorded plan is for generation ${plan.generation}, but the caller is at ${desired.generation}`,
+      )
     : undefined;
 }
 

@@ -33,7 +33,7 @@ const view = (conditions?: RamenCondition[], result?: unknown): ManagedClusterVi
 });
 const READ = { isNew: false, isAsync: true };
 
-describe('reading a cluster\'s view', () => {
+describe("reading a cluster's view", () => {
   it('returns Found for a result, which is fresh only if the view is new or has the awaited token [P3.3] [P3.4]', () => {
     const shown = view([GOT], VRG);
     expect(answerOf(HEARD, shown, READ)).toMatchObject({ kind: 'Found', fresh: false });

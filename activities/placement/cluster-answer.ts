@@ -32,7 +32,10 @@ export function answerOf(
   });
   if (cluster === undefined) return unknown('NoManagedCluster', 'the ManagedCluster does not exist');
   if (!isHeard(cluster))
-    return unknown('NotAvailable', 'ManagedClusterConditionAvailable is not True: its agent is not reporting');
+    return unknown(
+      'NotAvailable',
+      'ManagedClusterConditionAvailable is not True: its agent is not reporting',
+    );
   if (view === undefined) return unknown('NoAnswer', 'its view was removed');
   const state = viewState(view);
   const message = view.status?.conditions?.[0]?.message ?? '';
@@ -46,7 +49,8 @@ export function answerOf(
     case 'absent':
       return { kind: 'Absent', fresh: options.isNew, ...when };
     case 'found': {
-      if (vrg === undefined) return unknown('Malformed', 'its view does not contain a VolumeReplicationGroup');
+      if (vrg === undefined)
+        return unknown('Malformed', 'its view does not contain a VolumeReplicationGroup');
       const { awaited } = options;
       const isAwaited = awaited !== undefined && compareTokens(vrg.token, awaited) >= 0;
       return { kind: 'Found', fresh: options.isNew || isAwaited, vrg, ...when };

@@ -54,7 +54,8 @@ export function parseSettings(text: string): ReadSettings {
 function profileProblem(profile: unknown): string | undefined {
   if (!isObject(profile)) return ' is not a mapping';
   for (const field of ['s3ProfileName', 's3Bucket', 's3CompatibleEndpoint']) {
-    if (typeof profile[field] !== 'string' || profile[field] === '') return `.${field} must be a non-empty string`;
+    if (typeof profile[field] !== 'string' || profile[field] === '')
+      return `.${field} must be a non-empty string`;
   }
   const { s3SecretRef } = profile;
   if (!isObject(s3SecretRef) || typeof s3SecretRef['name'] !== 'string')

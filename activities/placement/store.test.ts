@@ -113,7 +113,7 @@ multiNamespace: {FeatureEnabled: true}
 s3StoreProfiles:
 - {s3ProfileName: s3-e, s3Bucket: east, s3CompatibleEndpoint: "http://s", s3Region: r, s3SecretRef: {name: keys, namespace: ns}}
 `;
-  it('accepts Ramen\'s format [P1.7]', () => {
+  it("accepts Ramen's format [P1.7]", () => {
     expect(parseSettings(text)).toMatchObject({
       kind: 'read',
       settings: { opsNamespace: 'ramen-ops', multiNamespace: true, profiles: [{ s3ProfileName: 's3-e' }] },
@@ -121,7 +121,7 @@ s3StoreProfiles:
   });
 
   it.each([
-    ['s3StoreProfiles: x', "s3StoreProfiles is not a list"],
+    ['s3StoreProfiles: x', 's3StoreProfiles is not a list'],
     ['s3StoreProfiles: [{}]', 's3StoreProfiles[0].s3ProfileName must be a non-empty string'],
     ['s3StoreProfiles: [3]', 's3StoreProfiles[0] is not a mapping'],
     ['[', 'must end with a ]'],

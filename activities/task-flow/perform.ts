@@ -60,7 +60,11 @@ export async function perform(
     case 'until': {
       const result = await taskAt(definition, request.place, 'wait').until(step);
       if (result === false)
-        return { kind: 'pending', reason: 'Waiting', message: `the condition of "${request.place.task}" is not met yet` };
+        return {
+          kind: 'pending',
+          reason: 'Waiting',
+          message: `the condition of "${request.place.task}" is not met yet`,
+        };
       return result === true ? { kind: 'done' } : replyOf(definition, result, notes);
     }
     case 'run': {

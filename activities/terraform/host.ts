@@ -105,7 +105,8 @@ export async function openHost(settings: HostSettings): Promise<Host> {
 
   const folderOf = (operation: string): string => {
     // The ID becomes part of a path, so validate it.
-    if (parseOperationId(operation) === undefined) throw new Error(`${operation} is not a valid operation ID`);
+    if (parseOperationId(operation) === undefined)
+      throw new Error(`${operation} is not a valid operation ID`);
     return join(ops, operation);
   };
   const look = async (operation: string): Promise<RunnerLook['kind']> =>

@@ -51,10 +51,7 @@ export function createJobActivities(deps: JobDeps): TfExecutingActivities & TfHo
           lookedAt = Date.now();
           // The server reports the operation's progress even while the pods cannot be read.
           await endDead(deps, pin, view).catch((error: unknown) => {
-            deps.log.warn(
-              { err: error, operation: task.operation },
-              'cannot check the pods of an operation',
-            );
+            deps.log.warn({ err: error, operation: task.operation }, 'cannot check the pods of an operation');
           });
         },
       });
@@ -116,7 +113,10 @@ async function removeRevoked({ cluster, log }: JobDeps, pin: RunPin, operation: 
     const key = { apiVersion: 'batch/v1', kind: 'Job', namespace, name };
     await kube.delete(key, { propagationPolicy: 'Background' });
   } catch (error) {
-    log.info({ err: error, operation, job: `${namespace}/${name}` }, 'cannot delete the Job of a revoked operation');
+    log.info(
+      { err: error, operation, job: `${namespace}/${name}` },
+      'cannot delete the Job of a revoked operation',
+    );
   }
 }
 

@@ -96,7 +96,7 @@ async function doubtsOf(
 
 const planVerdict = (result: OperationResult | undefined): PlanVerdict =>
   result === undefined
-    ? { phase: 'lost', message: 'the plan\'s runner was lost without reporting a result' }
+    ? { phase: 'lost', message: "the plan's runner was lost without reporting a result" }
     : judgePlan(result);
 
 function applyVerdict(result: OperationResult | undefined, heardAt: string | undefined): ApplyVerdict {

@@ -49,8 +49,7 @@ export function checkBounds(value: unknown, path: string): Problem[] {
     nodes += level.length;
     if (depth > MAX_DEPTH)
       return [error(path, 'TooComplex', `is nested more than ${MAX_DEPTH} levels deep; flatten it`)];
-    if (nodes > MAX_NODES)
-      return [error(path, 'TooComplex', `has more than ${MAX_NODES} values; split it`)];
+    if (nodes > MAX_NODES) return [error(path, 'TooComplex', `has more than ${MAX_NODES} values; split it`)];
     level = level.flatMap((item): unknown[] => {
       if (Array.isArray(item)) return item as unknown[];
       return isObject(item) ? Object.values(item) : [];
@@ -126,9 +125,7 @@ function sizeMessage(issue: z.core.$ZodIssue, origin: string, bound: string, lim
       : `has ${input.length} entries; must have ${bound} ${limit}`;
   }
   if (origin === 'string' && typeof input === 'string') {
-    return input === ''
-      ? 'must not be empty'
-      : `has ${input.length} characters; must have ${bound} ${limit}`;
+    return input === '' ? 'must not be empty' : `has ${input.length} characters; must have ${bound} ${limit}`;
   }
   return `is ${show(input)}; must be ${bound} ${limit}`;
 }

@@ -8,7 +8,7 @@ it('expands a List into its items, including nested lists', () => {
   expect(objectsIn([{ ...list, items: [list, one] }])).toHaveLength(3);
 });
 
-it('gives the items of a typed list the list\'s kind by default', () => {
+it("gives the items of a typed list the list's kind by default", () => {
   const items = [{ metadata: { name: 'a' } }, { kind: 'Other', metadata: { name: 'b' } }];
   expect(objectsIn([{ apiVersion: 'v1', kind: 'ConfigMapList', items }])).toEqual([
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } },

@@ -33,7 +33,9 @@ it('reports the lost items, and the lost fields of the remaining items', () => {
       fields: [{ item: 'web', fields: ['ports', 'env[A]'] }],
     },
   ]);
-  expect(describeLosses(lost)).toBe('spec.template.spec.containers: item "sidecar"; fields of "web": ports, env[A]');
+  expect(describeLosses(lost)).toBe(
+    'spec.template.spec.containers: item "sidecar"; fields of "web": ports, env[A]',
+  );
   expect(lostItems({ spec: { other: [] } }, before, {})).toEqual([]);
   expect(lostItems(pod([]), before, pod([]))).toMatchObject([{ items: ['web', 'sidecar', 'kept'] }]);
 });

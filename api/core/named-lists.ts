@@ -98,7 +98,9 @@ export function describeLosses(losses: readonly LostItems[]): string {
         items.length === 0
           ? undefined
           : `${items.length === 1 ? 'item' : 'items'} ${listed(items.map((name) => JSON.stringify(name)))}`,
-        ...fields.slice(0, MAX_LISTED).map((one) => `fields of ${JSON.stringify(one.item)}: ${listed(one.fields)}`),
+        ...fields
+          .slice(0, MAX_LISTED)
+          .map((one) => `fields of ${JSON.stringify(one.item)}: ${listed(one.fields)}`),
       ];
       return `${path}: ${parts.filter((part) => part !== undefined).join('; ')}`;
     })

@@ -24,7 +24,7 @@ describe('conditions on objects', () => {
     expect(judgeObject('object.status.phase == "Ready"', null).holds).toBe(false);
     expect(judgeObject('object.status.readyReplicas', object)).toEqual({
       holds: false,
-      why: "it returns a number; a condition must return true or false",
+      why: 'it returns a number; a condition must return true or false',
     });
   });
 

@@ -27,7 +27,10 @@ describe('a seal keyring', () => {
   it.each([
     [{}, /the keyring has no keys/],
     [{ active: 'x' }, /entry "active": a key must be named after its creation time/],
-    [{ '20261129T101500Z': 'c2hvcnQ=' }, /key "20261129T101500Z" is not 32 bytes in base64; generate one with/],
+    [
+      { '20261129T101500Z': 'c2hvcnQ=' },
+      /key "20261129T101500Z" is not 32 bytes in base64; generate one with/,
+    ],
     [{ '20261129T101500Z': '!'.repeat(44) }, /is not 32 bytes/],
   ])('reports what is wrong with %o', (entries, message) => {
     expect(() => parseSealKeys(entries as Record<string, string>)).toThrow(message);

@@ -5,7 +5,7 @@ import { sha256 } from './sha256.js';
 
 const expected = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-it('matches Node\'s SHA-256 at every length around the block boundaries', () => {
+it("matches Node's SHA-256 at every length around the block boundaries", () => {
   for (let length = 0; length <= 200; length += 1) {
     const text = 'x'.repeat(length);
     expect(sha256(text), String(length)).toBe(expected(text));

@@ -87,7 +87,7 @@ const EARLY = {
   time: '2030-01-01T01:00:00.123456789+01:00',
 };
 
-it('decodes the field names of the earliest agents, and Go\'s nulls and timestamps [M9.3]', () => {
+it("decodes the field names of the earliest agents, and Go's nulls and timestamps [M9.3]", () => {
   const data = {
     migrationId: 'id',
     stage: '',

@@ -9,11 +9,17 @@ export const MIGRATION_KINDS: readonly KindDescriptor[] = [
   {
     ...MIGRATION_NAME,
     foreign: { system: 'migration' },
-    description: 'Moves managed clusters from one hub to another, and rolls back those that fail to register.',
+    description:
+      'Moves managed clusters from one hub to another, and rolls back those that fail to register.',
     spec: migrationSpecSchema,
     status: migrationStatusSchema,
     columns: [
-      { name: 'Status', type: 'string', jsonPath: '.status.phase', description: 'Current phase of the migration.' },
+      {
+        name: 'Status',
+        type: 'string',
+        jsonPath: '.status.phase',
+        description: 'Current phase of the migration.',
+      },
       {
         name: 'Age',
         type: 'date',

@@ -5,9 +5,7 @@ import { PHASES } from './stages.js';
 
 export const migrationSpecSchema = z
   .object({
-    from: z
-      .string()
-      .describe('The source hub: the name of its ManagedCluster on the global hub.'),
+    from: z.string().describe('The source hub: the name of its ManagedCluster on the global hub.'),
     to: z.string().describe('The target hub: the name of its ManagedCluster on the global hub.'),
     includedManagedClusters: z
       .array(z.string())
@@ -17,7 +15,7 @@ export const migrationSpecSchema = z
       .string()
       .optional()
       .describe(
-        'Name of a Placement in the agent\'s namespace on the source hub. The clusters that it selects when the migration starts are moved.',
+        "Name of a Placement in the agent's namespace on the source hub. The clusters that it selects when the migration starts are moved.",
       ),
     supportedConfigs: z
       .object({
@@ -50,7 +48,9 @@ export const migrationStatusSchema = z
     conditions: z
       .array(migrationConditionSchema)
       .optional()
-      .describe('One condition for each stage that has started, plus conditions for the migration as a whole.'),
+      .describe(
+        'One condition for each stage that has started, plus conditions for the migration as a whole.',
+      ),
   })
   .describe('Progress of the migration. The ConfigMap with the same name holds the result for each cluster.');
 

@@ -30,7 +30,9 @@ export function validateMigration(spec: Partial<MigrationSpec> = {}): Problem[] 
   return [
     ...checkLabel('spec.from', from),
     ...checkLabel('spec.to', to),
-    ...(from === to ? [error('spec.to', `${show(to)} is the same as spec.from; specify two different hubs`)] : []),
+    ...(from === to
+      ? [error('spec.to', `${show(to)} is the same as spec.from; specify two different hubs`)]
+      : []),
     ...checkSelection(spec),
     ...checkTimeout(spec.supportedConfigs?.stageTimeout),
   ];
@@ -97,11 +99,6 @@ function checkTimeout(text: string | undefined): Problem[] {
   if (ms === undefined || ms < 1000 || ms > MAX_TIMEOUT_MS)
     return [error(path, `${show(text)} is not a duration from 1s to 24h, such as 90s or 15m`)];
   return ms < MINUTE_MS
-    ? [
-        warning(
-          path,
-          `${show(text)} is less than a minute; a real klusterlet may need longer to switch hubs`,
-        ),
-      ]
+    ? [warning(path, `${show(text)} is less than a minute; a real klusterlet may need longer to switch hubs`)]
     : [];
 }

@@ -284,11 +284,14 @@ describe('a DRPlacementControl', () => {
       /^awaited: .*not Validated yet: why/,
     ],
     ['a missing DRCluster', around({ drClusters: [] }), /^awaited: DRCluster "east"/],
-  ])('waits on %s before its first deploy, and afterwards only on a missing DRPolicy', (_, surroundings, words) => {
-    expect(said(judgeSpec(drpc(), surroundings))).toEqual([expect.stringMatching(words)]);
-    const later = judgeSpec(drpc(failover), { ...surroundings, isDeployed: true });
-    expect(later.map(({ kind }) => kind)).toEqual(surroundings.policy === undefined ? ['awaited'] : []);
-  });
+  ])(
+    'waits on %s before its first deploy, and afterwards only on a missing DRPolicy',
+    (_, surroundings, words) => {
+      expect(said(judgeSpec(drpc(), surroundings))).toEqual([expect.stringMatching(words)]);
+      const later = judgeSpec(drpc(failover), { ...surroundings, isDeployed: true });
+      expect(later.map(({ kind }) => kind)).toEqual(surroundings.policy === undefined ? ['awaited'] : []);
+    },
+  );
 
   it('waits for the Ramen config only if it needs it [P2.7]', () => {
     const opsNamespace = { kind: 'unread', message: 'no ConfigMap' } as const;

@@ -301,9 +301,17 @@ function dryRun({ spec }: DRPlacementControl, { home, isMetro }: Surroundings): 
   if (spec.action !== 'Failover')
     return [refused(`spec.dryRun is only valid with action Failover, not "${spec.action ?? ''}"`)];
   if (home !== undefined && spec.failoverCluster === home)
-    return [refused(`spec.failoverCluster "${home}" is the primary cluster: a test failover must target the other cluster`)];
+    return [
+      refused(
+        `spec.failoverCluster "${home}" is the primary cluster: a test failover must target the other cluster`,
+      ),
+    ];
   return isMetro
-    ? [refused('spec.dryRun: both clusters share the same storage, so a test failover would add a second writer')]
+    ? [
+        refused(
+          'spec.dryRun: both clusters share the same storage, so a test failover would add a second writer',
+        ),
+      ]
     : [];
 }
 
@@ -324,7 +332,8 @@ function protectedNamespaces(drpc: DRPlacementControl, around: Surroundings): Fi
         ];
   if (wanted.length === 0)
     return [refused(`spec.protectedNamespaces is empty: in "${own}" it must list the namespaces to protect`)];
-  if (wanted.includes(own)) return [refused(`spec.protectedNamespaces must not include ramenOpsNamespace "${own}"`)];
+  if (wanted.includes(own))
+    return [refused(`spec.protectedNamespaces must not include ramenOpsNamespace "${own}"`)];
   const shared = around.neighbours.find(
     (other) =>
       other.namespace === ops &&

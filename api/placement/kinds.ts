@@ -63,7 +63,11 @@ export const PLACEMENT_KINDS = [
     },
     access: [
       ...ACCESS,
-      { role: 'bridge', verbs: ['delete'], why: 'A DRPlacementControl is deleted together with its Placement.' },
+      {
+        role: 'bridge',
+        verbs: ['delete'],
+        why: 'A DRPlacementControl is deleted together with its Placement.',
+      },
       { role: 'operator', verbs: ['patch', 'update', 'resolve', 'abandon'] },
     ],
   },
@@ -111,7 +115,7 @@ export const MANAGED_KINDS: readonly KindDescriptor[] = [
     words: 'replication-groups',
     scope: 'Namespaced',
     description:
-      'The volumes of an application on a managed cluster. Drover writes the spec, and Ramen\'s cluster operator writes the status.',
+      "The volumes of an application on a managed cluster. Drover writes the spec, and Ramen's cluster operator writes the status.",
     spec: groupSpecSchema,
     status: groupStatusSchema,
     columns: [

@@ -58,7 +58,11 @@ export const wordsOf = ({ action, cluster, dryRun }: Move): string =>
 export function stateOf(control: DRPlacementControl, move: Move, until: Until): MoveState {
   const { metadata, spec, status } = control;
   if (!asksFor(spec, move))
-    return { kind: 'failed', reason: 'Superseded', message: `the spec now requests ${wordsOf(moveOf(spec))}` };
+    return {
+      kind: 'failed',
+      reason: 'Superseded',
+      message: `the spec now requests ${wordsOf(moveOf(spec))}`,
+    };
   const available = conditionOf(control, 'Available');
   const stuck = conditionOf(control, 'Stuck');
   const progressing = conditionOf(control, 'Progressing')?.message ?? '';
@@ -68,7 +72,9 @@ export function stateOf(control: DRPlacementControl, move: Move, until: Until): 
     isStuck,
     message:
       (isStuck ? `${stuck.reason}: ${stuck.message ?? ''}` : progressing) ||
-      (metadata.deletionTimestamp === undefined ? 'the request has not been processed yet' : 'it is being deleted'),
+      (metadata.deletionTimestamp === undefined
+        ? 'the request has not been processed yet'
+        : 'it is being deleted'),
   };
   if (status === undefined || status.observedGeneration !== metadata.generation) return moving;
   if (status.phase === 'Deleting') return moving;

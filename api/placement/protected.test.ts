@@ -37,7 +37,7 @@ describe('the Protected condition', () => {
     expect(protectedOf(vrg(), REGIONAL)).toMatchObject({ ok: true, reason: 'Protected' });
   });
 
-  it('reports the first failing check, in Ramen\'s order [P10.5]', () => {
+  it("reports the first failing check, in Ramen's order [P10.5]", () => {
     const bad = { status: 'False', reason: 'Progressing', message: 'not yet' } as const;
     const order = [
       'HooksReady',
@@ -59,7 +59,7 @@ describe('the Protected condition', () => {
     expect(protectedOf(vrg({ DataReady: { observedGeneration: 1 } }), REGIONAL)).toEqual({
       ok: false,
       reason: 'Progressing',
-      message: "DataReady is for generation 1",
+      message: 'DataReady is for generation 1',
     });
   });
 

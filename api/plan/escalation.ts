@@ -90,7 +90,7 @@ function inspect(
   if (group === '' && kind === 'PersistentVolume') {
     const spec = isObject(object.spec) ? object.spec : {};
     if (spec.hostPath !== undefined && spec.hostPath !== null) {
-      return privileged('spec.hostPath gives access to the node\'s files');
+      return privileged("spec.hostPath gives access to the node's files");
     }
   }
   const path = POD_PATHS[`${group}/${kind}`];

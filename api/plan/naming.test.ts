@@ -86,7 +86,7 @@ describe('IDs', () => {
 });
 
 describe('per-cluster Subscriptions', () => {
-  it('are distinguished by the cluster\'s namespace', () => {
+  it("are distinguished by the cluster's namespace", () => {
     expect(childSubscriptionName('web', 'clusternet-a/site-1')).toBe('web--clusternet-a.site-1');
     expect(childSubscriptionName('web', 'a-b/c')).not.toBe(childSubscriptionName('web', 'a/b-c'));
   });
@@ -167,7 +167,7 @@ describe('fieldManager', () => {
     expect(new Set([digest, ...others.map(managerDigest)]).size).toBe(others.length + 1);
   });
 
-  it('is within the API server\'s limits for any names [S3.46]', () => {
+  it("is within the API server's limits for any names [S3.46]", () => {
     fc.assert(
       fc.property(
         fc.string({ maxLength: 300 }),

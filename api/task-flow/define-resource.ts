@@ -56,7 +56,8 @@ const isTask = (task: AnyTask | undefined): boolean => task?.sort !== undefined;
 function* checkNames(what: string, names: readonly string[], max = MAX_PARTS): Generator<string> {
   if (names.length > max) yield `there are ${names.length} ${what} names; at most ${max} are allowed`;
   for (const [index, name] of names.entries()) {
-    if (!NAME.test(name)) yield `${what} "${name}": a name must be 1 to 63 letters, digits, spaces, "_" and "-"`;
+    if (!NAME.test(name))
+      yield `${what} "${name}": a name must be 1 to 63 letters, digits, spaces, "_" and "-"`;
     if (names.indexOf(name) < index) yield `${what} "${name}" is defined twice`;
   }
 }

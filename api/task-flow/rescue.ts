@@ -12,7 +12,7 @@ const spec = z.object({
   targetKind: name('Kind of the target object.'),
   targetResName: name('Name of the target object, in the same namespace as the rescue.'),
   targetStatus: name('For reset: the status to move to.').optional(),
-  targetGV: name('Group and version of the target; must be the operator\'s.').optional(),
+  targetGV: name("Group and version of the target; must be the operator's.").optional(),
   namespace: name('Namespace of the target; must be the namespace of the rescue.').optional(),
 });
 

@@ -7,7 +7,7 @@ const text = (description: string) => z.string().describe(description);
 const contextSchema = z
   .object({
     name: text('Name of the flow.'),
-    tasks: z.array(z.string()).describe('The flow\'s tasks, in order.'),
+    tasks: z.array(z.string()).describe("The flow's tasks, in order."),
     task: text('The current task; empty before the first task starts.'),
     idx: z.int().describe('Number of tasks that have started.'),
     taskStatus: text('pending, running, successful or failed.'),
@@ -23,12 +23,12 @@ const contextSchema = z
       .partial()
       .describe('What happens after a failure.'),
     flowRun: z.int().describe('Sequence number of this flow run within the workflow.'),
-    plan: text('The flow\'s plan, as JSON of at most 4 KiB.'),
+    plan: text("The flow's plan, as JSON of at most 4 KiB."),
     items: z
       .array(
         z.object({
           name: text('Name of the item.'),
-          task: text('The item\'s current task.'),
+          task: text("The item's current task."),
           taskStatus: text('Progress of the item.'),
         }),
       )
@@ -42,7 +42,7 @@ const contextSchema = z
 
 export const flowStatusSchema = z
   .object({
-    status: text('The object\'s current activity or state.'),
+    status: text("The object's current activity or state."),
     operationContext: contextSchema,
     observedGeneration: z.int().describe('The last generation that was fully reconciled.'),
     conditions: conditionsSchema,

@@ -16,7 +16,7 @@ describe('an archive is rejected [T5.2]', () => {
   it.each([
     ['with an absolute path', [file('/etc/passwd')], 'is an absolute path'],
     ['with a Windows path', [file('C:\\x')], 'is an absolute path'],
-    ['with a path that escapes it', [file('a/../../b')], "escapes the archive with \"..\""],
+    ['with a path that escapes it', [file('a/../../b')], 'escapes the archive with ".."'],
     ['with a NUL in a name', [file('a\0b')], 'has a NUL'],
     ['with a device', [{ path: 'd', kind: 'other', size: 0 }], 'is a device, a pipe or a socket'],
     ['with a link to an absolute path', [symlink('a', '/etc')], 'which is outside'],
@@ -70,7 +70,7 @@ it('keeps allowed entries in order and normalizes their paths', () => {
   ]);
 });
 
-it('omits the engine\'s own files, which would control where the state is stored', () => {
+it("omits the engine's own files, which would control where the state is stored", () => {
   const names = [
     '.terraform/terraform.tfstate',
     'x/.terraform',

@@ -61,8 +61,7 @@ export function checkArchive(entries: readonly ArchiveEntry[]): ArchiveContent |
       continue;
     }
     // Otherwise, a file could be written through a link with the same name.
-    if (seen.has(path) && entry.kind !== 'folder')
-      return refusal(`${JSON.stringify(path)} appears twice`);
+    if (seen.has(path) && entry.kind !== 'folder') return refusal(`${JSON.stringify(path)} appears twice`);
     seen.add(path);
     content.entries.push({ ...entry, path, position });
   }
@@ -80,10 +79,12 @@ function problemOf({ path, kind, target }: ArchiveEntry): string | undefined {
   if (path.startsWith('/') || /^[A-Za-z]:[\\/]/.test(path))
     return 'is an absolute path; paths must be relative to the archive root';
   if (path.split('/').includes('..')) return 'escapes the archive with ".."';
-  if (kind === 'other') return 'is a device, a pipe or a socket; only files, directories and links are allowed';
+  if (kind === 'other')
+    return 'is a device, a pipe or a socket; only files, directories and links are allowed';
   const isLink = kind === 'symlink' || kind === 'hardlink';
   if (isLink && (target === undefined || target === '')) return 'is a link with an empty target';
-  if (isLink && target!.startsWith('/')) return `is a link to ${JSON.stringify(target)}, which is outside the archive`;
+  if (isLink && target!.startsWith('/'))
+    return `is a link to ${JSON.stringify(target)}, which is outside the archive`;
   return undefined;
 }
 

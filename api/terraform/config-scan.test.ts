@@ -22,7 +22,12 @@ describe('rejects blocks that change how the state is stored [T5.3]', () => {
       'BackendConflict',
       4,
     ],
-    ['with comments in the block headers', 'terraform /* { */ {\n  backend /* } */ "s3" {}\n}', 'BackendConflict', 2],
+    [
+      'with comments in the block headers',
+      'terraform /* { */ {\n  backend /* } */ "s3" {}\n}',
+      'BackendConflict',
+      2,
+    ],
     [
       'after a string with braces',
       'locals {\n  a = "}${"}"}"\n}\nterraform {\n  backend "s3" {}\n}',
@@ -104,16 +109,19 @@ describe('accepts text that only resembles such a block [T5.3]', () => {
     expect(scan(text, 'main.tf.json')).toBeUndefined();
   });
 
-  it.each(['.main.tf', 'main.tf~', '#main.tf#', 'main.tf.bak', 'README.md'])('an ignored file: %s', (name) => {
-    expect(isConfigFile(name)).toBe(false);
-    expect(scan('terraform {\n  cloud {}\n}', name)).toBeUndefined();
-  });
+  it.each(['.main.tf', 'main.tf~', '#main.tf#', 'main.tf.bak', 'README.md'])(
+    'an ignored file: %s',
+    (name) => {
+      expect(isConfigFile(name)).toBe(false);
+      expect(scan('terraform {\n  cloud {}\n}', name)).toBeUndefined();
+    },
+  );
 });
 
 it('rejects brackets that are nested too deeply to check [T5.3]', () => {
   expect(scan(`locals {\n  a = ${'['.repeat(600)}\n}`)).toEqual({
     reason: 'InvalidConfiguration',
-    message: "main.tf: brackets are nested too deeply to be checked",
+    message: 'main.tf: brackets are nested too deeply to be checked',
   });
 });
 

@@ -13,11 +13,11 @@ export interface ConfigFile {
 const REASONS: Readonly<Record<string, { reason: string; message: string }>> = {
   backend: {
     reason: 'BackendConflict',
-    message: 'Drover stores the workspace\'s state itself; remove the block',
+    message: "Drover stores the workspace's state itself; remove the block",
   },
   cloud: {
     reason: 'BackendConflict',
-    message: 'Drover stores the workspace\'s state itself; remove the block',
+    message: "Drover stores the workspace's state itself; remove the block",
   },
   encryption: {
     reason: 'EncryptionUnsupported',

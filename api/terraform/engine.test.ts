@@ -28,10 +28,11 @@ describe('engine selection for a workspace [T2.4]', () => {
     expect(chooseEngine(found.slice(0, 1), { name: 'terraform', version: '1.9' })).toEqual({
       reason: 'EngineNotFound',
       message:
-        "cannot find terraform 1.9 (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: terraform 1.9.8 (/terraform-1.9.8)",
+        'cannot find terraform 1.9 (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: terraform 1.9.8 (/terraform-1.9.8)',
     });
     expect(chooseEngine([], { name: 'opentofu', version: 'latest' })).toMatchObject({
-      message: "cannot find opentofu (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: no engine",
+      message:
+        'cannot find opentofu (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: no engine',
     });
     expect(
       chooseEngine([engine('terraform', '1.0.11')], { name: 'terraform', version: 'latest' }),

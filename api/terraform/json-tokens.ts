@@ -151,7 +151,8 @@ class Reader implements JsonReader {
     const start = this.#base + at;
     if (character === '{' || character === '[') {
       const isList = character === '[';
-      if (this.#isList.length >= MAX_DEPTH) return this.#fail(`it is nested more than ${MAX_DEPTH} levels deep`, at);
+      if (this.#isList.length >= MAX_DEPTH)
+        return this.#fail(`it is nested more than ${MAX_DEPTH} levels deep`, at);
       this.#listener.valueBegins(isList ? 'list' : 'object', start);
       this.#isList.push(isList);
       this.#expects = isList ? 'valueOrEnd' : 'keyOrEnd';

@@ -116,7 +116,11 @@ export const TERRAFORM_KINDS = [
         verbs: ['create', 'patch'],
         why: 'patch: to set the annotations that carry manual requests for a run.',
       })),
-      { role: 'approver', verbs: ['patch'], why: 'patch: to set the annotations that approve or reject a run.' },
+      {
+        role: 'approver',
+        verbs: ['patch'],
+        why: 'patch: to set the annotations that approve or reject a run.',
+      },
       ...(['edit', 'operator', 'planner', 'approver'] as const).map((role) => ({
         role,
         part: 'log' as const,
@@ -132,7 +136,10 @@ export const TERRAFORM_KINDS = [
     status: readyStatusSchema,
     columns: [column('Endpoint', '.spec.endpointUrl', 'URL of the service'), ...READY, AGE, MESSAGE],
     reviewed: true,
-    access: [...ACCESS, { role: 'worker', verbs: ['get'], why: 'To read the endpoint and the key reference for a ping.' }],
+    access: [
+      ...ACCESS,
+      { role: 'worker', verbs: ['get'], why: 'To read the endpoint and the key reference for a ping.' },
+    ],
     selectable: [],
   },
   {

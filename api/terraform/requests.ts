@@ -21,11 +21,10 @@ export type ReadRequest = { kind: 'request'; request: IacRequest } | { kind: 'ba
 
 /** The syntax of each verb's value. */
 const FORMS = {
-  approve:
-    'DIGEST [ack=WorkspaceChanged,InDoubt] [COMMENT], with at least 12 digits of the plan digest',
+  approve: 'DIGEST [ack=WorkspaceChanged,InDoubt] [COMMENT], with at least 12 digits of the plan digest',
   reject: 'DIGEST [COMMENT], with at least 12 digits of the plan digest',
   override: 'TASK COMMENT: the run task, and why the run should continue',
-  trigger: 'NAME=on or NAME=off, where NAME is one of the run\'s triggers',
+  trigger: "NAME=on or NAME=off, where NAME is one of the run's triggers",
   cancel: 'true, or interrupt for an apply',
   kill: 'REASON',
   release: 'REASON',

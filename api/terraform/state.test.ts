@@ -51,11 +51,11 @@ describe('the state reader', () => {
     ['an older version', state({ version: 3 }), 'its version is 3, not 4'],
     ['a version that is a string', state({ version: '4' }), 'its version is "4", not 4'],
     ['a missing lineage', state({ lineage: '' }), 'it has no lineage'],
-    ['a negative serial', state({ serial: -1 }), "its serial is not an integer from 0 to 2^53 - 1"],
+    ['a negative serial', state({ serial: -1 }), 'its serial is not an integer from 0 to 2^53 - 1'],
     [
       'a serial that is not a safe integer',
       state().replace(':3', ':9007199254740993'),
-      "its serial is not an integer from 0 to 2^53 - 1",
+      'its serial is not an integer from 0 to 2^53 - 1',
     ],
     ['two serials', `${state().slice(0, -1)},"serial":9}`, 'it has two values of serial'],
     [

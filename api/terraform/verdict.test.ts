@@ -71,7 +71,7 @@ describe('the verdict of an apply follows from its result [T8.7]', () => {
       {
         phase: 'apply_unknown',
         reason: 'StateIncomplete',
-        message: "the engine left an incomplete state: it is empty",
+        message: 'the engine left an incomplete state: it is empty',
       },
     ],
     [
@@ -156,7 +156,11 @@ describe('only the exit code decides whether a plan has changes [T6.1]', () => {
       { phase: 'failed', reason: 'PlanTimeout' },
     ],
     ['canceled', { end: exited(1), interrupted: by('request') }, { phase: 'cancelled' }],
-    ['canceled, although it completed', { end: exited(2), interrupted: by('request') }, { phase: 'cancelled' }],
+    [
+      'canceled, although it completed',
+      { end: exited(2), interrupted: by('request') },
+      { phase: 'cancelled' },
+    ],
     [
       'interrupted externally',
       { end: exited(1), interrupted: by('outside') },

@@ -31,7 +31,7 @@ export function judgePlan(result: OperationResult): PlanVerdict {
   const { end, interrupted, step } = result;
   if (result.plan !== undefined) return { phase: 'planned', hasChanges: result.plan.hasChanges };
   if (end.kind === 'runnerLost') {
-    return { phase: 'lost', message: 'the plan\'s runner died before it produced a result' };
+    return { phase: 'lost', message: "the plan's runner died before it produced a result" };
   }
   switch (interrupted?.by) {
     case 'timeout':

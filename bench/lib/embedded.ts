@@ -55,7 +55,9 @@ export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
   const running = await Promise.all(Object.values(state?.processes ?? {}).map((record) => isAlive(record)));
   const wasUp = running.some(Boolean);
   const upOptions = upOptionsOf(options, dataDir, wasUp ? state : undefined);
-  const step = progress.begin(wasUp ? `using the running environment in ${dataDir}` : 'starting the local environment');
+  const step = progress.begin(
+    wasUp ? `using the running environment in ${dataDir}` : 'starting the local environment',
+  );
   const { endpoints, kubeconfig } = await up(upOptions).finally(() => {
     step.end();
   });

@@ -66,7 +66,7 @@ it('reads a measurement and compares the prediction with it', () => {
   );
   expect(lines[0]).toContain('0.460 CPU seconds');
   expect(lines[1]).toBe(
-    "measured here: 100 runs at once in 30.0 s on 2 cores; the model predicts 27.1 s (0.90x)",
+    'measured here: 100 runs at once in 30.0 s on 2 cores; the model predicts 27.1 s (0.90x)',
   );
   expect(lines[3]).toContain('5000 runs finish within 147 s');
 });

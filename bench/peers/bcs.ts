@@ -15,13 +15,9 @@ export function bcs(): Peer {
         hasKind(kube, API_VERSION, 'DRPolicy'),
       ]);
       return [
-        ...(original
-          ? []
-          : ['its CRDs are not installed: apply the CRDs that it ships with']),
+        ...(original ? [] : ['its CRDs are not installed: apply the CRDs that it ships with']),
         ...(ours
-          ? [
-              'Drover is installed in this cluster and would run its executions: use a separate cluster',
-            ]
+          ? ['Drover is installed in this cluster and would run its executions: use a separate cluster']
           : []),
       ];
     },

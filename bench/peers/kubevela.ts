@@ -40,7 +40,10 @@ export function kubevela(options: { step?: string; stepNamespace?: string }): Pe
       const found = await Promise.all(needed.map((name) => kube.get({ ...DEFINITION, namespace, name })));
       return needed
         .filter((_, index) => found[index] === undefined)
-        .map((name) => `step definition ${namespace}/${name} not found: apply the step definitions that it ships with`);
+        .map(
+          (name) =>
+            `step definition ${namespace}/${name} not found: apply the step definitions that it ships with`,
+        );
     },
     shared: () => [],
     plan: () => [],
@@ -80,7 +83,8 @@ const terminated = (status: RunStatus): RunStatus => ({
 
 /** @throws Error if the shape cannot be expressed as a WorkflowRun */
 function stepsOf({ shape, name, url }: PlannedRun, type: string): unknown[] {
-  if ((shape.workflows ?? 1) > 1) throw new Error('a WorkflowRun does not support several workflows in a stage');
+  if ((shape.workflows ?? 1) > 1)
+    throw new Error('a WorkflowRun does not support several workflows in a stage');
   const call = (stage: number, action: number) => ({
     name: `s${stage}-a${action}`,
     type,

@@ -167,7 +167,9 @@ describe('KubeVela', () => {
   });
 
   it('rejects several workflows in a stage', () => {
-    expect(() => kubevela({}).run(planned({ stages: 1, workflows: 2, actions: 1 }))).toThrow(/does not support several workflows/);
+    expect(() => kubevela({}).run(planned({ stages: 1, workflows: 2, actions: 1 }))).toThrow(
+      /does not support several workflows/,
+    );
   });
 
   it.each([

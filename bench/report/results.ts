@@ -74,8 +74,6 @@ export async function readResults(path: string): Promise<Results> {
     throw new Error(`cannot read results from ${path}: ${errorMessage(error)}`, { cause: error });
   }
   if (value?.format !== 1 || !Array.isArray(value.scenarios))
-    throw new Error(
-      `${path} is not a benchmark result file of this version: use a file written by --out`,
-    );
+    throw new Error(`${path} is not a benchmark result file of this version: use a file written by --out`);
   return value;
 }

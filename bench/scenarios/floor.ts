@@ -28,7 +28,10 @@ export const floor: Scenario = {
   name: 'floor',
   summary: 'empty runs: the same workflows and activities in Temporal, no work and no Kubernetes',
   sizes: {
-    runs: { value: 300, meaning: 'concurrent 1x1 runs; a third as many 3x3; a sixth of each run sequentially' },
+    runs: {
+      value: 300,
+      meaning: 'concurrent 1x1 runs; a third as many 3x3; a sixth of each run sequentially',
+    },
     waiting: { value: 20, meaning: 'concurrent 1x1 runs whose activity waits' },
     'wait-ms': { value: 2000, meaning: 'how long the activity waits, in milliseconds' },
   },

@@ -12,8 +12,7 @@ const PROGRAMS = ['crd-bridge', 'worker', 'drover-server', 'hub-agent', 'gateway
 
 export const image: Scenario = {
   name: 'image',
-  summary:
-    'the size of the image without Node.js, and how long each component takes to load from it',
+  summary: 'the size of the image without Node.js, and how long each component takes to load from it',
   sizes: { times: { value: 5, meaning: 'times that each component is started' } },
   once: true,
   async run(bench) {

@@ -9,7 +9,7 @@ import { callPath } from '../peers/peer.js';
 
 export const lag: Scenario = {
   name: 'lag',
-  summary: 'the delay from an action\'s response until status shows it finished, with 50 live runs',
+  summary: "the delay from an action's response until status shows it finished, with 50 live runs",
   sizes: {
     runs: { value: 50, meaning: 'live runs' },
     actions: { value: 6, meaning: 'sequential calls per run' },

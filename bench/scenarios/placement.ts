@@ -18,7 +18,8 @@ const REST_MS = 2000;
 export const placement: Scenario = {
   ...ON_A_HUB,
   name: 'placement',
-  summary: 'many concurrent failovers, sequential failovers and relocations, then many failovers from a dead primary cluster',
+  summary:
+    'many concurrent failovers, sequential failovers and relocations, then many failovers from a dead primary cluster',
   sizes: {
     moves: { value: 9, meaning: 'applications that move one after another' },
     applications: { value: 100, meaning: 'applications that fail over at once' },

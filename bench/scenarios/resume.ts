@@ -50,7 +50,8 @@ function victimsOf({ system, commands }: Bench): Victim[] {
     const shell = (command: string) => () => promisify(exec)(command);
     return [{ name: 'controller', kill: shell(kill), restart: shell(restart) }];
   }
-  if (embedded === undefined) throw new Error('killing a process requires the local environment, or --kill and --restart');
+  if (embedded === undefined)
+    throw new Error('killing a process requires the local environment, or --kill and --restart');
   return (['worker', 'bridge'] as const).map((name) => ({
     name,
     kill: () => embedded.kill(name),

@@ -23,7 +23,7 @@ export const retained: Scenario = {
   sizes: {
     plans: { value: 20_000, meaning: 'plans; one is run, the others are copies of it' },
     each: { value: 5, meaning: 'finished executions per plan' },
-    limit: { value: 1024, meaning: 'the bridge\'s memory limit in MiB, of which half is heap' },
+    limit: { value: 1024, meaning: "the bridge's memory limit in MiB, of which half is heap" },
   },
   needs: 'embedded',
   fresh: true,
@@ -38,7 +38,7 @@ export const retained: Scenario = {
     await during(bench.progress, 'copying a plan and its executions', () =>
       embedded.plant(copies(family, bench.size('plans') - 1)),
     );
-    await during(bench.progress, 'waiting for the API server\'s cache', () => untilCached(bench));
+    await during(bench.progress, "waiting for the API server's cache", () => untilCached(bench));
     const listed = await during(bench.progress, 'listing them', () => listing(bench));
     const heapMiB = bench.size('limit') / 2;
     const started = await startBridge(bench, embedded, { heapMiB });

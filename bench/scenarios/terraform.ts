@@ -8,7 +8,8 @@ import { measureStates } from '../terraform/states.js';
 
 export const terraform: Scenario = {
   name: 'terraform',
-  summary: 'Terraform runs: overhead over the engine, cancellation, state storage, run task results, idle workspaces',
+  summary:
+    'Terraform runs: overhead over the engine, cancellation, state storage, run task results, idle workspaces',
   sizes: {
     runs: { value: 10, meaning: 'sequential runs of each type' },
     callbacks: { value: 1000, meaning: 'run task results to send' },

@@ -31,7 +31,7 @@ const WAYS: Record<string, Write> = {
 
 export const writes: Scenario = {
   name: 'writes',
-  summary: 'the API server\'s cost of patching status fields compared with replacing the whole status',
+  summary: "the API server's cost of patching status fields compared with replacing the whole status",
   sizes: {
     writes: { value: 1000, meaning: 'sequential writes per method' },
     stages: { value: 3, meaning: 'stages of the execution that is written' },
@@ -41,7 +41,11 @@ export const writes: Scenario = {
     const count = bench.size('writes');
     const shape = { stages: bench.size('stages'), actions: bench.size('actions') };
     const planned = await prepareRuns(bench, { shape, count: 1 });
-    const ended = await execute(bench, planned, { parallel: 1, limitMs: 300_000, text: 'creating one execution' });
+    const ended = await execute(bench, planned, {
+      parallel: 1,
+      limitMs: 300_000,
+      text: 'creating one execution',
+    });
     expectSuccess(bench, ended);
     const [last] = ended;
     if (last === undefined) throw new Error('the run did not end');

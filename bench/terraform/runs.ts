@@ -93,7 +93,8 @@ export async function measureCancel(site: Site): Promise<Figure[]> {
     const cancelledAt = performance.now();
     await site.request(name, 'cancel', 'true');
     const { stage } = (await site.reaches(name, 'cancelled')).object.status ?? {};
-    if (stage !== 'planning') site.bench.note(`${name} had finished planning when the cancel request arrived`);
+    if (stage !== 'planning')
+      site.bench.note(`${name} had finished planning when the cancel request arrived`);
     return lastEngineAt(watch) - cancelledAt;
   });
   return [{ name: 'cancel to engine gone', value: median(times), unit: 'ms', better: 'lower' }];

@@ -90,7 +90,10 @@ export function buildProgram(parts: ProgramParts): Command {
     .showSuggestionAfterError()
     .exitOverride()
     .addOption(
-      new Option('--data-dir <dir>', `data directory of the local environment (default "${DEFAULT_DATA_DIR}")`),
+      new Option(
+        '--data-dir <dir>',
+        `data directory of the local environment (default "${DEFAULT_DATA_DIR}")`,
+      ),
     )
     .addOption(new Option('--kubeconfig <file>', 'path to the kubeconfig file to use'))
     .addOption(new Option('--context <name>', 'name of the kubeconfig context to use'))

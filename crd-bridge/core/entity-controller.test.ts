@@ -221,7 +221,11 @@ describe('a new epoch', () => {
   it.each<[string, (given: EntityInput) => unknown, Partial<WorkflowDescription>]>([
     ['of another type', (given) => given, { type: 'other' }],
     ['on another queue', (given) => given, { taskQueue: 'other' }],
-    ['that claims to continue another run', (given) => ({ ...given, carried: { sequence: 1, state: {} } }), {}],
+    [
+      'that claims to continue another run',
+      (given) => ({ ...given, carried: { sequence: 1, state: {} } }),
+      {},
+    ],
     ['with the wrong epoch', (given) => ({ ...given, entity: { ...given.entity, epoch: 1 } }), {}],
     ['that has no input', () => undefined, {}],
   ])('skips a workflow id that is taken by a foreign workflow %s', async (_, change, more) => {

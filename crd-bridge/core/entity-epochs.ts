@@ -158,7 +158,10 @@ async function passOver<T extends Cacheable>(
   memory.passedOver = (memory.passedOver ?? 0) + 1;
   // The next reconcile sees the same ended epoch again, and must not count it twice.
   memory.quickEnds = Math.max(0, memory.quickEnds - 1);
-  log.warn({ object: keyOf(object), workflowId }, 'the workflow ID is taken by a workflow that the bridge did not start');
+  log.warn(
+    { object: keyOf(object), workflowId },
+    'the workflow ID is taken by a workflow that the bridge did not start',
+  );
   await kind.held(
     object,
     'WorkflowIdTaken',

@@ -206,7 +206,8 @@ function createEntityVouching<T extends Cacheable>(
     if (recorded === undefined || recorded.epoch < epoch)
       throw new NotRecordedError(`epoch ${epoch} of ${object.namespace}/${object.name} is not recorded yet`);
     // The caller's updates would be dropped, and its work is no longer wanted.
-    if (recorded.epoch > epoch) return refuse(`epoch ${epoch} has been superseded by epoch ${recorded.epoch}`);
+    if (recorded.epoch > epoch)
+      return refuse(`epoch ${epoch} has been superseded by epoch ${recorded.epoch}`);
     if ((await firstRunOf(asking)) !== recorded.firstRunId)
       refuse(`run ${asking.runId} does not descend from the run that the bridge started`);
   };

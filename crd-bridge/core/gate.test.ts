@@ -31,7 +31,7 @@ it('stays closed until a check passes, logs the reason once, and opens automatic
   expect(gate.closed()).toBeUndefined();
   await sleep(20);
   expect(opened).toBe(1);
-  expect(told).toEqual(["not starting executions: it runs", "start checks passed: executions may start"]);
+  expect(told).toEqual(['not starting executions: it runs', 'start checks passed: executions may start']);
   abort.abort();
   await running;
 });

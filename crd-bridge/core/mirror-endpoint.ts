@@ -48,14 +48,18 @@ export function createMirrorEndpoint(options: {
     if (isEnvelope(said)) {
       const row = byKind.get(said.kind);
       // A newer worker may use a kind that this bridge only supports after its own upgrade.
-      if (row === undefined) throw ApplicationFailure.retryable(`this bridge does not handle kind "${said.kind}"`, 'UnknownKind');
+      if (row === undefined)
+        throw ApplicationFailure.retryable(`this bridge does not handle kind "${said.kind}"`, 'UnknownKind');
       return { row, envelope: said };
     }
     for (const row of options.rows) {
       const envelope = row.former?.(said);
       if (envelope !== undefined) return { row, envelope };
     }
-    throw ApplicationFailure.nonRetryable('the update is not for any kind that this bridge handles', 'UnknownKind');
+    throw ApplicationFailure.nonRetryable(
+      'the update is not for any kind that this bridge handles',
+      'UnknownKind',
+    );
   }
 
   async function receive(verb: MirrorVerb, said: object): Promise<unknown> {

@@ -69,7 +69,7 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
       else if (now() >= known.confirmAt) await cancel(workflowId, known);
     } catch (error) {
       missing.delete(workflowId);
-      log.warn({ workflowId, err: error }, 'could not check whether the run\'s object exists');
+      log.warn({ workflowId, err: error }, "could not check whether the run's object exists");
     }
   }
 
@@ -77,11 +77,7 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
   async function cancel(workflowId: string, known: Missing): Promise<void> {
     const { memo } = known;
     const object = `${memo.namespace}/${memo.name}`;
-    const sent = await runs.stop(
-      workflowId,
-      { via: 'Delete', reason: `${object} no longer exists` },
-      memo,
-    );
+    const sent = await runs.stop(workflowId, { via: 'Delete', reason: `${object} no longer exists` }, memo);
     log.warn({ workflowId, object, uid: memo.uid, sent }, 'cancelled an orphaned run');
     if (sent === 'notRunning') missing.delete(workflowId);
     else known.confirmAt = now() + options.intervalMs;

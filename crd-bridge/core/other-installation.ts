@@ -28,9 +28,12 @@ export function otherInstallationLook(
       bridges = items.filter(({ spec }) => (spec?.replicas ?? 1) > 0);
     } catch (error) {
       if (error instanceof KubeError && error.code === 403) return undefined;
-      throw new Error(`cannot check for another Drover installation in this cluster: ${errorMessage(error)}`, {
-        cause: error,
-      });
+      throw new Error(
+        `cannot check for another Drover installation in this cluster: ${errorMessage(error)}`,
+        {
+          cause: error,
+        },
+      );
     }
     const [first] = bridges.sort((a, b) => bornOf(a).localeCompare(bornOf(b)));
     // A bridge without a Deployment, such as one started by "drover up", yields to any that has one.

@@ -87,7 +87,8 @@ async function mirror(
     writer.status(cache, refOf(object), (current) => {
       // The workflow sends one view at a time. If the status has changed since before the fence, it may come from a
       // later view.
-      if (statusDigest(current) !== statusDigest(object)) throw new Error('the status was changed concurrently');
+      if (statusDigest(current) !== statusDigest(object))
+        throw new Error('the status was changed concurrently');
       return withView(definition.kind, current, view, new Date(kube.now()));
     });
   const result = await write(request.view).catch((error: unknown) => {

@@ -98,7 +98,10 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthority): Action
       const made = await find(run.namespace, run.name);
       if (made !== undefined) caches.runs.learn(made);
       return (
-        made ?? { reason: 'RunDeleted', message: `run "${run.name}" was deleted immediately after it was created` }
+        made ?? {
+          reason: 'RunDeleted',
+          message: `run "${run.name}" was deleted immediately after it was created`,
+        }
       );
     },
     async cancel(run, by) {

@@ -75,5 +75,5 @@ export interface IacDeps extends Pick<
 export const NO_SERVER = {
   reason: 'NoServer',
   message:
-    'this installation has no drover-server to store states and plans; set the bridge\'s --iac-server-url and --iac-server-token (DROVER_IAC_SERVER_URL, DROVER_IAC_SERVER_TOKEN)',
+    "this installation has no drover-server to store states and plans; set the bridge's --iac-server-url and --iac-server-token (DROVER_IAC_SERVER_URL, DROVER_IAC_SERVER_TOKEN)",
 } as const;

@@ -78,7 +78,9 @@ export function ownCertificates(options: {
         last = material;
         return material;
       }
-      throw new Error(`cannot write Secret ${namespace}/${TLS_SECRET}: update conflict after ${ATTEMPTS} attempts`);
+      throw new Error(
+        `cannot write Secret ${namespace}/${TLS_SECRET}: update conflict after ${ATTEMPTS} attempts`,
+      );
     },
   };
 }

@@ -121,7 +121,7 @@ describe('the server', () => {
     expect(await post('/validate', '', 'PUT')).toMatchObject({ status: 405 });
     expect(await post('/bug', review({}))).toMatchObject({ status: 500 });
     expect(failures).toEqual([...Array<string>(6).fill('invalid'), 'error']);
-    expect(errors).toEqual(["could not respond to an admission review"]);
+    expect(errors).toEqual(['could not respond to an admission review']);
     expect(response(await post('/validate', review({ spec: {} }))).allowed).toBe(false);
   });
 

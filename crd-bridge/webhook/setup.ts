@@ -117,7 +117,8 @@ async function whoAmI(kube: KubeClient): Promise<string> {
     body: { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' },
   });
   const name = review.status?.userInfo?.username;
-  if (name === undefined || name === '') throw new Error('the API server did not return the bridge\'s user name');
+  if (name === undefined || name === '')
+    throw new Error("the API server did not return the bridge's user name");
   return name;
 }
 

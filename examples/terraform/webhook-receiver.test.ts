@@ -39,8 +39,11 @@ describe('the example webhook receiver', () => {
     await expect.poll(() => lines).toEqual([`task_completed ${body}`]);
   });
 
-  it.each(['', 'sha256=00', `sha256=${'0'.repeat(64)}`])('rejects an invalid signature: %j', async (signature) => {
-    expect(await deliver('{}', signature)).toBe(401);
-    expect(lines).toHaveLength(1);
-  });
+  it.each(['', 'sha256=00', `sha256=${'0'.repeat(64)}`])(
+    'rejects an invalid signature: %j',
+    async (signature) => {
+      expect(await deliver('{}', signature)).toBe(401);
+      expect(lines).toHaveLength(1);
+    },
+  );
 });

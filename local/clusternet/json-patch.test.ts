@@ -63,7 +63,9 @@ describe('jsonPatch', () => {
     expect(() => jsonPatch(document, [{ op: 'remove', path: '/spec/list/7' }])).toThrow(
       'index 7 is out of range for a list of 2',
     );
-    expect(() => jsonPatch(document, [{ op: 'add', path: '/spec/list/x', value: 1 }])).toThrow('index x is out of range');
+    expect(() => jsonPatch(document, [{ op: 'add', path: '/spec/list/x', value: 1 }])).toThrow(
+      'index x is out of range',
+    );
   });
 
   it('replaces the whole document at the empty path', () => {

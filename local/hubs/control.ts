@@ -104,7 +104,9 @@ async function until(what: string, isReached: () => Promise<boolean>): Promise<v
   const end = Date.now() + PATIENCE_MS;
   while (!(await isReached())) {
     if (Date.now() > end)
-      throw new Error(`timed out after ${PATIENCE_MS / 1000} s waiting for ${what}; see logs/hubs.log in the data directory`);
+      throw new Error(
+        `timed out after ${PATIENCE_MS / 1000} s waiting for ${what}; see logs/hubs.log in the data directory`,
+      );
     await sleep(150);
   }
 }

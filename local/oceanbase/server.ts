@@ -65,7 +65,10 @@ async function route(parts: Parts, request: IncomingMessage): Promise<Response> 
     case 'GET /readyz':
       return { body: { modes: FAULT_MODES, faults: faults.list() } };
     default:
-      return { code: 404, body: { message: 'not found; the routes are /sql, /log, /violations, /clusters and /faults' } };
+      return {
+        code: 404,
+        body: { message: 'not found; the routes are /sql, /log, /violations, /clusters and /faults' },
+      };
   }
 }
 

@@ -98,7 +98,7 @@ export function turn(knobs: Knobs, changes: Record<string, unknown>): Knobs {
 
 /** Holds the settings of a process and notifies listeners of changes. */
 export class KnobBoard {
-#settings: Knobs;
+  #settings: Knobs;
   readonly #listeners = new Set<() => void>();
 
   constructor(initial: Knobs) {
@@ -110,7 +110,7 @@ export class KnobBoard {
   }
 
   change(changes: Record<string, unknown>): Knobs {
-this.#settings = turn(this.#settings, changes);
+    this.#settings = turn(this.#settings, changes);
     for (const listener of this.#listeners) listener();
     return this.#settings;
   }

@@ -120,7 +120,8 @@ export class Storage {
    */
   promote(id: string, force: boolean): Promise<string | undefined> {
     return this.#locked(id, async () => {
-      if (isShared(id)) return this.get(id) === undefined ? `image ${id} does not exist on this cluster` : undefined;
+      if (isShared(id))
+        return this.get(id) === undefined ? `image ${id} does not exist on this cluster` : undefined;
       const image = this.#images.get(id);
       if (image === undefined) return `image ${id} does not exist on this cluster`;
       if (image.role === 'primary') return undefined;

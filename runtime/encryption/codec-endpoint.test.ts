@@ -64,7 +64,12 @@ describe('createCodecEndpoint', () => {
   });
 
   it.each([
-    ['a foreign origin', { origin: 'https://evil.example' }, 403, 'origin https://evil.example is not allowed'],
+    [
+      'a foreign origin',
+      { origin: 'https://evil.example' },
+      403,
+      'origin https://evil.example is not allowed',
+    ],
     ['a non-loopback Host header', { host: 'evil.example' }, 403, 'only loopback host names'],
   ])('rejects %s', async (_, headers, status, text) => {
     const { ask } = await serve();

@@ -63,7 +63,11 @@ async function answer(
   const { origin } = request.headers;
   if (origin !== undefined) {
     if (!origins.includes(origin)) {
-      refuse(response, 403, `origin ${origin} is not allowed; allowed origins: ${origins.join(', ') || 'none'}`);
+      refuse(
+        response,
+        403,
+        `origin ${origin} is not allowed; allowed origins: ${origins.join(', ') || 'none'}`,
+      );
       return;
     }
     response.setHeader('access-control-allow-origin', origin);

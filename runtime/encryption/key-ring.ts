@@ -65,7 +65,9 @@ export function parseKeys(entries: Readonly<Record<string, string>>): Keys {
   }
   const active = byId.get(wanted);
   if (active === undefined) {
-    throw new KeyRingError(`"${ACTIVE}" refers to unknown key "${wanted}"; available keys: ${ids.join(', ') || 'none'}`);
+    throw new KeyRingError(
+      `"${ACTIVE}" refers to unknown key "${wanted}"; available keys: ${ids.join(', ') || 'none'}`,
+    );
   }
   return { active, byId };
 }

@@ -98,9 +98,9 @@ describe('createEncryptionCodec', () => {
 describe('parseKeys', () => {
   it.each([
     [{}, 'the keyring contains no keys'],
-    [{ a: key(), b: key() }, "the entry \"active\" must name one of a, b"],
-    [{ active: 'c', a: key() }, "\"active\" refers to unknown key \"c\"; available keys: a"],
-    [{ a: 'short' }, "key \"a\" is not 32 bytes in base64; generate one with: openssl rand -base64 32"],
+    [{ a: key(), b: key() }, 'the entry "active" must name one of a, b'],
+    [{ active: 'c', a: key() }, '"active" refers to unknown key "c"; available keys: a'],
+    [{ a: 'short' }, 'key "a" is not 32 bytes in base64; generate one with: openssl rand -base64 32'],
     [{ '../x': key() }, 'key id "../x"'],
   ])('rejects %o', (entries, message) => {
     expect(() => parseKeys(entries as Record<string, string>)).toThrow(message);

@@ -101,7 +101,7 @@ describe('options', () => {
     expect(read(['--old=5', '--inner=6'])).toMatchObject({
       kind: 'values',
       values: { old: 5, inner: 6 },
-      warnings: ["--old is deprecated and will be removed in the next release: nobody needs it; remove it"],
+      warnings: ['--old is deprecated and will be removed in the next release: nobody needs it; remove it'],
     });
     const help = read(['--help']);
     const shown = help.kind === 'help' ? help.text : '';
@@ -124,7 +124,7 @@ describe('options', () => {
     expect(read([], env)).toMatchObject({
       kind: 'values',
       values: { 'webhook-port': undefined, wait: 30 },
-      warnings: ["DROVER_AWIT has no effect: there is no such setting; did you mean DROVER_WAIT?"],
+      warnings: ['DROVER_AWIT has no effect: there is no such setting; did you mean DROVER_WAIT?'],
     });
   });
 });

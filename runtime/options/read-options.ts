@@ -57,7 +57,9 @@ export function readOptions<O extends OptionTable>(
     if ('problem' in reading) problems.push(`${written(source)}: ${reading.problem}`);
     else values[name] = reading.value;
     if (option.leaving !== undefined)
-      warnings.push(`${source.by} is deprecated and will be removed in the next release: ${option.leaving}; remove it`);
+      warnings.push(
+        `${source.by} is deprecated and will be removed in the next release: ${option.leaving}; remove it`,
+      );
   }
   // The option table determines the type of each value.
   const typed = values as OptionValues<O>;
@@ -113,6 +115,8 @@ function misspelt(
     .filter((name) => name.startsWith(`${prefix}_`) && !known.includes(name) && !SERVICE_LINK.test(name))
     .flatMap((name) => {
       const near = known.find((other) => editDistance(name, other) <= MAX_EDITS);
-      return near === undefined ? [] : [`${name} has no effect: there is no such setting; did you mean ${near}?`];
+      return near === undefined
+        ? []
+        : [`${name} has no effect: there is no such setting; did you mean ${near}?`];
     });
 }

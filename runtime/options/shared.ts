@@ -20,13 +20,13 @@ export const INSTALLATION = group('Installation', {
     { ...text, placeholder: 'name' },
     {
       means: 'namespace of the installation, which holds its Secrets',
-      otherwise: 'the pod\'s namespace, or drover-system',
+      otherwise: "the pod's namespace, or drover-system",
     },
   ),
   'controller-identity': setting(onOff, 'false', {
     means:
-      'allow plans without a service account to use the controller\'s own permissions; must match on the bridge and the worker',
-    see: 'authority.md',
+      "allow plans without a service account to use the controller's own permissions; must match on the bridge and the worker",
+    see: 'plans/permissions.md',
   }),
 });
 
@@ -37,10 +37,12 @@ export const IAC_SERVER = group('Terraform runs', {
     {
       means: 'URL of drover-server, such as https://drover-server:8444; http is allowed only on loopback',
       otherwise: 'Terraform runs wait and report the missing setting',
-      see: 'server.md',
+      see: 'terraform/server.md',
     },
   ),
-  'iac-server-token': optional(path, { means: 'file with the bearer token for drover-server; read again for each request' }),
+  'iac-server-token': optional(path, {
+    means: 'file with the bearer token for drover-server; read again for each request',
+  }),
   'iac-server-ca': optional(path, {
     means: 'file with the CA certificates used to verify drover-server',
     otherwise: 'the system trust store',
@@ -61,7 +63,7 @@ const account: ValueType<{ namespace: string; name: string }> = {
 /** Options for the Ramen hub. */
 export const RAMEN = group('Placements', {
   'ramen-namespace': setting({ ...text, placeholder: 'name' }, 'ramen-system', {
-    means: 'namespace of the Ramen hub operator\'s configuration and Lease',
+    means: "namespace of the Ramen hub operator's configuration and Lease",
   }),
 });
 
@@ -81,7 +83,7 @@ export const MIGRATION_ACCOUNT = group('Migrations', {
   'migration-service-account': optional(account, {
     means: 'service account used to read hubs and issue credentials for migrations',
     otherwise: 'migrations fail, unless --controller-identity is set',
-    see: 'migration.md',
+    see: 'hub-migration/overview.md',
   }),
 });
 
@@ -90,16 +92,16 @@ export const KEYS = group('Encryption and seals', {
   'encryption-keys': optional(path, {
     means: 'directory of the keys used to encrypt Temporal payloads',
     otherwise: 'payloads are not encrypted',
-    see: 'encryption.md',
+    see: 'operate/encryption.md',
   }),
   'seal-ring': optional(path, {
     means: 'file with the seal keyring',
-    otherwise: 'Secret drover-seal in the installation\'s namespace',
-    see: 'operating.md#keys-of-seals',
+    otherwise: "Secret drover-seal in the installation's namespace",
+    see: 'operate/seal-keys.md',
   }),
   'accept-unsealed-until': optional(unsealedUntil, {
     means: 'time, at most 24h ahead, until which runs started by a release without seals may continue',
-    see: 'operating.md#keys-of-seals',
+    see: 'operate/seal-keys.md',
   }),
 });
 
@@ -121,16 +123,18 @@ export const probes = (healthPort: string): ProbeOptions =>
       means: 'port for /healthz, /readyz and /metrics',
       otherwise: healthPort,
     }),
-    'metrics-port': optional(port, { means: 'additional port for the same endpoints; may equal --health-port' }),
+    'metrics-port': optional(port, {
+      means: 'additional port for the same endpoints; may equal --health-port',
+    }),
     'metrics-exemplars': setting(onOff, 'false', {
       means:
         'attach trace exemplars to histogram buckets and serve metrics in OpenMetrics format; requires tracing',
-      see: 'observability.md#exemplars',
+      see: 'operate/observability.md#exemplars',
     }),
     'profile-port': optional(port, {
       means: 'loopback-only port on which authorized users can profile the process',
       otherwise: 'none',
-      see: 'observability.md#profiles',
+      see: 'operate/observability.md#profiles',
     }),
     'log-level': setting(oneOf('trace', 'debug', 'info', 'warn', 'error', 'fatal'), 'info', {
       means: 'minimum log level; logs are written to standard output as JSON',
@@ -153,6 +157,8 @@ export function portClashes(ports: Readonly<Record<string, number | undefined>>)
     if (port === undefined || port === 0) return [];
     const other = taken.get(port);
     taken.set(port, flag);
-    return other === undefined ? [] : [`${other} and ${flag} are both ${port}: use a different port for each`];
+    return other === undefined
+      ? []
+      : [`${other} and ${flag} are both ${port}: use a different port for each`];
   });
 }

@@ -28,7 +28,9 @@ export const matching = (placeholder: string, form: string, pattern: RegExp): Va
 
 /** A file or directory. An empty path is an error, because it would silently disable a feature such as encryption. */
 export const path: ValueType<string> = {
-  ...valueType('path', 'a path; omit the option if there is none', (value) => (value === '' ? undefined : value)),
+  ...valueType('path', 'a path; omit the option if there is none', (value) =>
+    value === '' ? undefined : value,
+  ),
   onEmpty: 'read',
 };
 

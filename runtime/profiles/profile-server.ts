@@ -108,7 +108,11 @@ async function judge(
     return await authorize({ token, path });
   } catch (error) {
     const why = errorMessage(error);
-    return { kind: 'refused', status: 503, message: `cannot authorize the request with the API server: ${why}` };
+    return {
+      kind: 'refused',
+      status: 503,
+      message: `cannot authorize the request with the API server: ${why}`,
+    };
   }
 }
 

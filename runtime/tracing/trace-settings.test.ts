@@ -47,7 +47,7 @@ it('reports every invalid variable, with the given and the expected value', () =
     problems: [
       'OTEL_TRACES_EXPORTER="zipkin": expected otlp or none',
       'OTEL_EXPORTER_OTLP_ENDPOINT="collector:4317": expected a URL that begins with http:// or https://',
-      "OTEL_EXPORTER_OTLP_PROTOCOL=\"grpc\": expected http/protobuf or http/json; collectors accept both on their OTLP/HTTP port, usually 4318",
+      'OTEL_EXPORTER_OTLP_PROTOCOL="grpc": expected http/protobuf or http/json; collectors accept both on their OTLP/HTTP port, usually 4318',
       'OTEL_TRACES_SAMPLER_ARG="10%": expected a number from 0 to 1',
     ],
   });

@@ -46,9 +46,7 @@ export function withDependencies(root: string, names: readonly string[]): Instal
     const folder = folderOf(name, from, root);
     if (folder === undefined) {
       if (isOptional) return;
-      throw new Error(
-        `package ${name}, which ${relative(root, from) || 'a bundle'} needs, is not installed`,
-      );
+      throw new Error(`package ${name}, which ${relative(root, from) || 'a bundle'} needs, is not installed`);
     }
     if (found.has(folder)) return;
     const { version, dependencies, optionalDependencies, peerDependencies } = readPackage(folder);

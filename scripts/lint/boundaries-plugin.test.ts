@@ -79,7 +79,7 @@ it('lets workflow code import only what runs in the sandbox, types included', ()
   expect(judge('specifiers', 'workflows/plan/a.test.ts', 'vitest')).toEqual([]);
 });
 
-it('keeps command implementations out of the CLI\'s static imports', () => {
+it("keeps command implementations out of the CLI's static imports", () => {
   const file = 'client/cli/core/commands/get.ts';
   expect(judge('specifiers', file, '../work/get.js')).toEqual([
     'Import the implementation from work/ inside the action. A static import slows every CLI invocation.',

@@ -42,7 +42,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'lock',
-    breaks: 'a plan\'s lock is granted to any execution',
+    breaks: "a plan's lock is granted to any execution",
     edits: [
       {
         file: 'crd-bridge/plan/lock/plan-state.ts',
@@ -78,7 +78,7 @@ export const OF_PLAN: readonly Mutation[] = [
   },
   {
     name: 'impersonation',
-    breaks: 'actions run as the controller, regardless of the plan\'s service account',
+    breaks: "actions run as the controller, regardless of the plan's service account",
     // The identity check must be disabled too, or it would block every action.
     edits: [
       {

@@ -15,7 +15,8 @@ export async function eventually<T>(
   for (let pause = 20; ; pause = Math.min(pause * 1.1, 400)) {
     const answer = await ask();
     if (answer !== false && answer !== undefined) return answer;
-    if (Date.now() > end) throw new Error(`timed out waiting for ${typeof what === 'string' ? what : what()}`);
+    if (Date.now() > end)
+      throw new Error(`timed out waiting for ${typeof what === 'string' ? what : what()}`);
     await sleep(pause);
   }
 }

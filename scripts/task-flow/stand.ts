@@ -103,10 +103,7 @@ export async function openStand(operator: Operator, given: Omit<UpOptions, 'prog
     async kill(...names) {
       for (const name of names) process.kill(await pidOf(name), 'SIGKILL');
       for (const name of names)
-        await eventually(
-          `${name} to exit`,
-          async () => !(await isAlive((await state())?.processes[name])),
-        );
+        await eventually(`${name} to exit`, async () => !(await isAlive((await state())?.processes[name])));
     },
     revive: () => up(options),
     stopWatching: () => closing.abort(),

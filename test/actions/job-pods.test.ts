@@ -103,7 +103,10 @@ describe.concurrent('a Job that is stopped', () => {
   it('keeps the run active and the plan locked until its pods are gone [S3.26]', async ({ expect }) => {
     const plan = unique('slow');
     const execution = await cancelled(plan, job({ ...HANG, [podAnnotations.stop]: '4s' }));
-    const waiting = await stack.until(execution, says(/waiting for its pods to terminate: pod \S+ on node \S+/));
+    const waiting = await stack.until(
+      execution,
+      says(/waiting for its pods to terminate: pod \S+ on node \S+/),
+    );
     expect(waiting.status).toMatchObject({ phase: 'Running', stageStatuses: [{ phase: 'Running' }] });
     await expect(stack.execute(plan)).rejects.toThrow(/is in use: execution .* is Running/);
     expect(await podsOf(execution)).toHaveLength(1);

@@ -55,7 +55,7 @@ const erase = (name: string): Promise<boolean> =>
   bench.kube.delete({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name });
 
 describe('Create', () => {
-  it('creates a marked object in the execution\'s namespace, and deletes it on undo [S3.7]', async () => {
+  it("creates a marked object in the execution's namespace, and deletes it on undo [S3.7]", async () => {
     const action = life('Create', configMap('made', { a: '{{ .params.x }}' }), {}, { params: { x: 'one' } });
     const result = await action.run();
     const made = await get('made');
@@ -105,7 +105,9 @@ describe('Create', () => {
       kind: 'failed',
       reason: 'AlreadyExists',
       effect: 'None',
-      message: containing(`ConfigMap ${bench.namespace}/foreign already exists and does not belong to this action`),
+      message: containing(
+        `ConfigMap ${bench.namespace}/foreign already exists and does not belong to this action`,
+      ),
     });
     expect(await get('foreign')).toEqual(before);
     expect(await get('first')).toBeUndefined();
@@ -340,11 +342,7 @@ describe('bad input', () => {
       'InvalidManifest',
     ],
     ['an empty manifest', '# nothing', 'InvalidManifest'],
-    [
-      'a duplicate object',
-      `${configMap('twice', {})}\n---\n${configMap('twice', {})}`,
-      'InvalidManifest',
-    ],
+    ['a duplicate object', `${configMap('twice', {})}\n---\n${configMap('twice', {})}`, 'InvalidManifest'],
   ])('rejects %s', async (_name, manifest, reason) => {
     expect(await life('Create', manifest).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
   });
@@ -457,7 +455,9 @@ describe('Apply', () => {
     await forced.capture();
     expect(await forced.run()).toMatchObject({
       kind: 'succeeded',
-      message: matching(/took ownership from other managers: "drover\/plan\/first\/[0-9a-f]{12}" owns data\.a$/),
+      message: matching(
+        /took ownership from other managers: "drover\/plan\/first\/[0-9a-f]{12}" owns data\.a$/,
+      ),
     });
   });
 
@@ -493,7 +493,7 @@ describe('Apply', () => {
     await second.capture();
     expect(await second.run()).toMatchObject({
       kind: 'succeeded',
-      message: containing("removed fields that this action set earlier and no longer specifies: data.b"),
+      message: containing('removed fields that this action set earlier and no longer specifies: data.b'),
     });
     expect((await get('narrowed'))?.data).toEqual({ a: '2' });
     expect(await second.undo()).toMatchObject({ kind: 'succeeded' });

@@ -56,7 +56,7 @@ it('counts distinct verified approvers other than the requester, then continues 
     `waiting for approval (0/2): run ${execution.metadata.name}?`,
   );
   await expect(annotate(execution, 'alice', { [approve]: 'true' })).rejects.toThrow(
-    "alice requested this execution and cannot approve it",
+    'alice requested this execution and cannot approve it',
   );
   await expect(annotate(execution, 'mallory', { [approve]: 'true' })).rejects.toThrow(
     'not among the approvers',
@@ -73,7 +73,7 @@ it('counts distinct verified approvers other than the requester, then continues 
   const halfway = await stack.until(execution, (now) => actionOf(now)?.message?.includes('(1/2)') === true);
   expect(actionOf(halfway)?.phase).toBe('Running');
   await expect(annotate(execution, 'bob', { [approve]: 'again' })).rejects.toThrow(
-    "bob has already answered",
+    'bob has already answered',
   );
   await annotate(execution, 'carol', { [approve]: 'true' }, ['ops']);
   const ended = await stack.ended(execution);
@@ -90,13 +90,13 @@ it('counts distinct verified approvers other than the requester, then continues 
       },
     },
   });
-  await expect(annotate(execution, 'bob', { [approve]: 'true' })).rejects.toThrow("waiting for approval");
+  await expect(annotate(execution, 'bob', { [approve]: 'true' })).rejects.toThrow('waiting for approval');
 
   const revert = await stack.ended(await stack.revert(ended));
   expect(revert.status).toMatchObject({ phase: 'Succeeded' });
 });
 
-it('fails with reason Rejected and the approver\'s comment [S3.57]', async () => {
+it("fails with reason Rejected and the approver's comment [S3.57]", async () => {
   const execution = await waiting({});
   await annotate(execution, 'bob', { [reject]: 'not before noon' });
   const ended = await stack.ended(execution);
@@ -108,7 +108,7 @@ it('fails with reason Rejected and the approver\'s comment [S3.57]', async () =>
   });
 });
 
-it('accepts an approval from the CLI as the kubeconfig\'s user', async () => {
+it("accepts an approval from the CLI as the kubeconfig's user", async () => {
   const execution = await waiting({ approvers: { users: ['drover:admin'] } });
   const run = (...args: string[]) =>
     promisify(execFile)(

@@ -43,7 +43,7 @@ it('rejects creates but allows everything else while the bridge is down, and rec
 
   // The check that uninstall uses, ignoring the bridge's claim on the cluster ID.
   const serving = (): Promise<string | undefined> => findServingBridge(stack.kube, { claimLivesMs: 0 });
-  expect(await serving()).toBe("a bridge is serving the admission webhooks");
+  expect(await serving()).toBe('a bridge is serving the admission webhooks');
   await kill('bridge');
   expect(await serving()).toBeUndefined();
   expect(await drover('doctor', '--kubeconfig', servers.kubeconfig)).toMatchObject({

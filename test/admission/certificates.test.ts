@@ -63,49 +63,53 @@ it('shares one certificate among replicas that start at the same time', async ()
   expect((await sources[0]?.read())?.cert).toBe(renewed.cert);
 });
 
-it('renews, replaces and recreates certificates without failing a create', { tags: ['nightly'] }, async () => {
-  // Long enough for a busy machine, but short enough to see several renewals. Each happens at two thirds of the
-  // lifetime.
-  await restart({ DROVER_WEBHOOK_CERTIFICATE_LIFE: '9s' });
-  const failures: string[] = [];
-  const stop = new AbortController();
-  let created = 0;
-  const load = (async () => {
-    while (!stop.signal.aborted) {
-      await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] }).then(
-        () => (created += 1),
-        (error: unknown) => failures.push(String(error)),
+it(
+  'renews, replaces and recreates certificates without failing a create',
+  { tags: ['nightly'] },
+  async () => {
+    // Long enough for a busy machine, but short enough to see several renewals. Each happens at two thirds of the
+    // lifetime.
+    await restart({ DROVER_WEBHOOK_CERTIFICATE_LIFE: '9s' });
+    const failures: string[] = [];
+    const stop = new AbortController();
+    let created = 0;
+    const load = (async () => {
+      while (!stop.signal.aborted) {
+        await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] }).then(
+          () => (created += 1),
+          (error: unknown) => failures.push(String(error)),
+        );
+        await sleep(50);
+      }
+    })();
+    const certificates = new Set<string | undefined>();
+    const seen = (wanted: number): Promise<unknown> =>
+      poll(
+        async () => certificates.add((await secret()).data['tls.crt']),
+        (all) => all.size >= wanted,
       );
-      await sleep(50);
-    }
-  })();
-  const certificates = new Set<string | undefined>();
-  const seen = (wanted: number): Promise<unknown> =>
-    poll(
-      async () => certificates.add((await secret()).data['tls.crt']),
-      (all) => all.size >= wanted,
+    await seen(2);
+    const authorities = async (): Promise<number> =>
+      Buffer.from((await secret()).data['ca.crt'] ?? '', 'base64')
+        .toString()
+        .split('BEGIN').length - 1;
+    expect(await authorities()).toBe(1);
+    // A CA whose key is lost is replaced with a new one.
+    await stack.kube.patch(secretKey, { data: { 'ca.key': '' } }, { kind: 'merge' });
+    await poll(authorities, (count) => count === 2);
+    await seen(4);
+    await stack.kube.delete(secretKey);
+    await poll(
+      () => stack.kube.get(secretKey),
+      (found) => found !== undefined,
     );
-  await seen(2);
-  const authorities = async (): Promise<number> =>
-    Buffer.from((await secret()).data['ca.crt'] ?? '', 'base64')
-      .toString()
-      .split('BEGIN').length - 1;
-  expect(await authorities()).toBe(1);
-  // A CA whose key is lost is replaced with a new one.
-  await stack.kube.patch(secretKey, { data: { 'ca.key': '' } }, { kind: 'merge' });
-  await poll(authorities, (count) => count === 2);
-  await seen(4);
-  await stack.kube.delete(secretKey);
-  await poll(
-    () => stack.kube.get(secretKey),
-    (found) => found !== undefined,
-  );
-  await seen(6);
-  stop.abort();
-  await load;
-  expect(failures).toEqual([]);
-  expect(created).toBeGreaterThan(50);
-});
+    await seen(6);
+    stop.abort();
+    await load;
+    expect(failures).toEqual([]);
+    expect(created).toBeGreaterThan(50);
+  },
+);
 
 it('recreates a deleted webhook configuration', async () => {
   const key = {

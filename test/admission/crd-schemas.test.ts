@@ -68,14 +68,11 @@ describe('the DRWorkflow CRD', () => {
       { actions: [http()], executor: { type: 'Tekton' } },
       /executor\.type: Unsupported value: "Tekton"/,
     ],
-  ])(
-    'rejects unknown %s without the webhook, and lists the supported values',
-    async (_, spec, message) => {
-      const asked = await ask(unreviewed.namespace, 'DRWorkflow', unique('narrow'), spec);
-      expect(asked.status).toBe(422);
-      expect(asked.message).toMatch(message);
-    },
-  );
+  ])('rejects unknown %s without the webhook, and lists the supported values', async (_, spec, message) => {
+    const asked = await ask(unreviewed.namespace, 'DRWorkflow', unique('narrow'), spec);
+    expect(asked.status).toBe(422);
+    expect(asked.message).toMatch(message);
+  });
 
   it('applies defaults except inside lists, where tools would report them as drift [S1.8]', async () => {
     const { spec } = await unreviewed.workflow(unique('plain'), { actions: [http()], executor: {} });

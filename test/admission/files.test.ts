@@ -78,12 +78,20 @@ describe('validate', () => {
     ],
     ['DRPlan', 'that is valid', use('ok')],
     ['DRPlan', 'with a missing workflow', use('nowhere')],
-    ['DRPlan', 'with a value of the wrong type', use('typed', { params: [{ name: 'count', value: 'many' }] })],
+    [
+      'DRPlan',
+      'with a value of the wrong type',
+      use('typed', { params: [{ name: 'count', value: 'many' }] }),
+    ],
     ['DRPlan', 'with a policy that does not exist', { ...use('ok'), failurePolicy: 'Maybe' }],
     ['DRPlanExecution', 'that is valid', run('ready')],
     ['DRPlanExecution', 'with a missing plan', run('nowhere')],
     ['DRPlanExecution', 'without a required parameter', run('asks')],
-    ['DRPlanExecution', 'with the required parameter', run('asks', { params: [{ name: 'count', value: '3' }] })],
+    [
+      'DRPlanExecution',
+      'with the required parameter',
+      run('asks', { params: [{ name: 'count', value: '3' }] }),
+    ],
     ['DRPlanExecution', 'that is a revert without a target', { planRef: 'ready', operationType: 'Revert' }],
   ])('agrees with admission on a %s %s', async (kind, _, spec) => {
     const name = 'asked-for';

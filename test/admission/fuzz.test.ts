@@ -176,24 +176,28 @@ async function holds(kind: Kind, spec: unknown, excused: readonly string[]): Pro
   return 'in';
 }
 
-it(`never crashes or admits an invalid object among ${numRuns} random ones`, { tags: ['nightly'], timeout: 120_000 + numRuns * 200 }, async () => {
-  const count = { in: 0, out: 0 };
-  await fc.assert(
-    fc.asyncProperty(
-      fc.oneof(
-        workflowSpec.map((spec) => ['DRWorkflow', spec] as const),
-        planSpec.map((spec) => ['DRPlan', spec] as const),
+it(
+  `never crashes or admits an invalid object among ${numRuns} random ones`,
+  { tags: ['nightly'], timeout: 120_000 + numRuns * 200 },
+  async () => {
+    const count = { in: 0, out: 0 };
+    await fc.assert(
+      fc.asyncProperty(
+        fc.oneof(
+          workflowSpec.map((spec) => ['DRWorkflow', spec] as const),
+          planSpec.map((spec) => ['DRPlan', spec] as const),
+        ),
+        async ([kind, spec]) => {
+          count[await holds(kind, spec, ['WorkflowNotFound', 'UndeclaredParameter'])] += 1;
+        },
       ),
-      async ([kind, spec]) => {
-        count[await holds(kind, spec, ['WorkflowNotFound', 'UndeclaredParameter'])] += 1;
-      },
-    ),
-    { numRuns, seed },
-  );
-  // Both outcomes must be frequent enough for the test to be meaningful.
-  expect(count.in).toBeGreaterThan(numRuns / 20);
-  expect(count.out).toBeGreaterThan(numRuns / 20);
-});
+      { numRuns, seed },
+    );
+    // Both outcomes must be frequent enough for the test to be meaningful.
+    expect(count.in).toBeGreaterThan(numRuns / 20);
+    expect(count.out).toBeGreaterThan(numRuns / 20);
+  },
+);
 
 it(
   'admits every object of a scenario that the data model allows [S6.17]',

@@ -87,9 +87,9 @@ describe('admission', () => {
       'spec.actions[2].resource.manifest',
     ]);
     for (const text of [
-      "dta is not a field of ConfigMap (v1); did you mean data?",
+      'dta is not a field of ConfigMap (v1); did you mean data?',
       'datas is not a field',
-      "spec.replica is not a field of Deployment (apps/v1); did you mean replicas?",
+      'spec.replica is not a field of Deployment (apps/v1); did you mean replicas?',
       'spec.template.spec.containers[0].imag is not a field',
     ]) {
       expect(asked.message).toContain(text);
@@ -104,7 +104,9 @@ describe('admission', () => {
     const norway = { ...configMap('a'), metadata: { name: 'a', annotations: { enabled: true } } };
     const refused = await send(act('create', 'Create', norway, lenient));
     expect(refused.status).toBe(422);
-    expect(refused.message).toMatch(/metadata\.annotations\.enabled is true; must be a string.*yes, no, on, off/);
+    expect(refused.message).toMatch(
+      /metadata\.annotations\.enabled is true; must be a string.*yes, no, on, off/,
+    );
   });
 
   it('does not revalidate a stored spec when only the metadata changes', async () => {

@@ -74,7 +74,7 @@ describe('a plan with a patch whose path does not exist', () => {
     expect(asked.warnings.filter((one) => one.includes('overrides[0]'))).toHaveLength(1);
   });
 
-  it('gets a warning when an execution\'s parameter supplies the path [S3.35]', async () => {
+  it("gets a warning when an execution's parameter supplies the path [S3.35]", async () => {
     const name = await workflow([localize('- {op: remove, path: "/data/{{ .params.key }}"}')], {
       parameters: [{ name: 'key', default: 'mode' }],
     });
@@ -86,7 +86,7 @@ describe('a plan with a patch whose path does not exist', () => {
     expect((await execute('mode')).warnings.join()).not.toContain('/data/');
   });
 
-  it('is checked as the plan\'s service account, and reveals nothing that the account cannot read', async () => {
+  it("is checked as the plan's service account, and reveals nothing that the account cannot read", async () => {
     const [blind, seeing] = [unique('blind'), unique('seeing')];
     const reads = ['manifests', 'localizations', 'globalizations'];
     const rules = [{ apiGroups: ['apps.clusternet.io'], resources: reads, verbs: ['list'] }];

@@ -93,11 +93,7 @@ describe('a workflow', () => {
       { actions: [http('a', 'http://x/{{ .outputs.b.phase }}'), http('b', 'http://x/')] },
       /"b"/,
     ],
-    [
-      'an unknown hook type',
-      { actions: [http('a', 'http://x/', { hookType: 'pre-flight' })] },
-      /hookType/,
-    ],
+    ['an unknown hook type', { actions: [http('a', 'http://x/', { hookType: 'pre-flight' })] }, /hookType/],
   ])('with %s is rejected [S1.9] [S3.53]', async (_, spec, message) => {
     expectRefused(await send('DRWorkflow', spec), 422, message);
   });

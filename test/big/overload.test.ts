@@ -231,7 +231,8 @@ describe('executions that each have their own plan', () => {
     // The load exceeded the capacity, so some executions had to wait.
     expect(running.openThen).toBeGreaterThan(load.length / 2);
     expect(waits.filter(({ what }) => what === 'waits')).not.toEqual([]);
-    for (const wait of waits) expect(wait.seconds, `cancellation of an execution that ${wait.what}`).toBeLessThan(CANCEL_SECONDS);
+    for (const wait of waits)
+      expect(wait.seconds, `cancellation of an execution that ${wait.what}`).toBeLessThan(CANCEL_SECONDS);
     for (const program of ['bridge', 'worker'] as const) {
       expect(peak[program]?.peakMiB ?? 0, `peak memory of the ${program}`).toBeLessThan(limits[program]);
     }

@@ -90,7 +90,7 @@ describe('a release', () => {
       expect(await readFile(join(again, name)), name).toEqual(await readFile(file(name)));
   });
 
-  it('has an SBOM in each archive, and only the native module of the archive\'s platform', async () => {
+  it("has an SBOM in each archive, and only the native module of the archive's platform", async () => {
     for (const { name, platform } of TARGETS) {
       const { stdout } = await run('tar', ['-tzf', file(`${archiveOf(name)}.tar.gz`)], {
         maxBuffer: MAX_BUFFER,

@@ -96,7 +96,7 @@ describe('a recreated execution', () => {
     for (const copy of copies) {
       const ended = await stack.ended(copy);
       expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'RestoredCopy' });
-      expect(ended.status?.message).toContain("to run the plan intentionally, create a new execution");
+      expect(ended.status?.message).toContain('to run the plan intentionally, create a new execution');
       expect(ended.status?.completionTime).toBeDefined();
     }
     expect(recorder.of(`/${plan}`)).toHaveLength(1);
@@ -118,7 +118,7 @@ describe('a recreated execution', () => {
     const again = await stack.ended(await create(stack, plan, tracked, spec));
     expect(again.status).toMatchObject({ phase: 'Failed', reason: 'NameReused' });
     expect(again.status?.message).toContain(first.metadata.uid);
-    expect(again.status?.message).toContain("to run the plan intentionally, use a new name");
+    expect(again.status?.message).toContain('to run the plan intentionally, use a new name');
     expect(recorder.of(`/${plan}`)).toHaveLength(1);
     await prune(again);
     const byHand = await stack.ended(await create(stack, plan, { name: plan }, spec));
@@ -321,7 +321,9 @@ describe('while the bridge is down', () => {
         (now) => condition(now, 'Progressing')?.reason === 'TemporalMismatch',
       );
       expect(moved.status?.phase).toBe('Running');
-      expect(condition(moved, 'Progressing')?.message).toContain('connect the bridge to the recorded Temporal');
+      expect(condition(moved, 'Progressing')?.message).toContain(
+        'connect the bridge to the recorded Temporal',
+      );
       const second = await unreviewed.ended(await unreviewed.execute(plan));
       expect(second.status).toMatchObject({ phase: 'Failed', reason: 'PlanBusy' });
       expect((await unreviewed.getPlan(plan)).status?.currentExecution?.uid).toBe(execution.metadata.uid);

@@ -118,7 +118,9 @@ describe('drover uninstall', () => {
       try {
         const refused = await drover('uninstall', '--yes');
         expect(refused).toMatchObject({ code: 3, out: '' });
-        expect(refused.err).toContain(`a bridge is renewing ConfigMap ${stack.namespace}/drover-claim; nothing`);
+        expect(refused.err).toContain(
+          `a bridge is renewing ConfigMap ${stack.namespace}/drover-claim; nothing`,
+        );
         expect(refused.err).toMatch(/stop the bridge and worker.*--ignore-bridge/s);
         expect(await stack.getPlan('nobody')).toBeDefined();
         expect(await drover('uninstall', '--keep-kinds', '--ignore-bridge', '--yes')).toMatchObject({
@@ -288,7 +290,9 @@ describe('drover uninstall without a bridge', () => {
     });
     expect(await uninstalling).toMatchObject({
       code: 0,
-      err: expect.stringContaining('kept: the CRDs of iac.drover.dev, whose objects will no longer be reconciled') as string,
+      err: expect.stringContaining(
+        'kept: the CRDs of iac.drover.dev, whose objects will no longer be reconciled',
+      ) as string,
     });
     const kindsOf = async (group: string): Promise<unknown[]> =>
       (
@@ -322,9 +326,7 @@ describe('drover uninstall without a bridge', () => {
     expect(status.out).not.toMatch(/unreachable|died/);
     expect(await drover('doctor', '--data-dir', options.dataDir)).toMatchObject({
       code: 3,
-      out: expect.stringMatching(
-        / kinds +not installed: .*\n +to reinstall them, run "drover up"/,
-      ) as string,
+      out: expect.stringMatching(/ kinds +not installed: .*\n +to reinstall them, run "drover up"/) as string,
     });
     await up(options);
     expect((await drover('status', '--data-dir', options.dataDir)).out).toMatch(/^CRDs: +installed$/m);

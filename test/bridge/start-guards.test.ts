@@ -97,7 +97,9 @@ describe('an execution', () => {
       /spec\.requestedAt/,
     );
     const at = (ms: number) => ({ requestedAt: new Date(Date.now() + ms).toISOString() });
-    await expect(stack.create(execution(plan, {}, at(10 * 60_000)))).rejects.toThrow(/five minutes in the future/);
+    await expect(stack.create(execution(plan, {}, at(10 * 60_000)))).rejects.toThrow(
+      /five minutes in the future/,
+    );
     await expect(stack.create(execution(plan, {}, { requestedAt: 'yesterday' }))).rejects.toThrow(
       /requestedAt.*2026-/,
     );

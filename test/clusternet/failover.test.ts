@@ -177,21 +177,19 @@ describe('drover check clusternet', () => {
     const { code, out } = await check('--clusters', rig.binding('a'), '--yes', '--timeout', '3');
     await rig.quirk('a', 'fail', null);
     expect(code).toBe(1);
-    expect(out).toMatch(/failed .* a Subscription delivers its feed .* timed out after 3 s: .* reports "Failure"/);
+    expect(out).toMatch(
+      /failed .* a Subscription delivers its feed .* timed out after 3 s: .* reports "Failure"/,
+    );
     expect(out).toMatch(/skipped .* depends on a check that failed/);
     expect(await leftovers()).toEqual([]);
   });
 
-  it(
-    'does not start without --yes or with an unknown cluster',
-    { tags: ['nightly'] },
-    async () => {
-      expect(await check('--clusters', rig.binding('a'))).toMatchObject({ code: 4 });
-      const unknown = await check('--clusters', 'nowhere', '--yes');
-      expect(unknown).toMatchObject({
-        code: 3,
-        err: expect.stringContaining('ManagedCluster nowhere not found'),
-      });
-    },
-  );
+  it('does not start without --yes or with an unknown cluster', { tags: ['nightly'] }, async () => {
+    expect(await check('--clusters', rig.binding('a'))).toMatchObject({ code: 4 });
+    const unknown = await check('--clusters', 'nowhere', '--yes');
+    expect(unknown).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('ManagedCluster nowhere not found'),
+    });
+  });
 });

@@ -298,7 +298,7 @@ describe('timeouts', () => {
 });
 
 describe('Job actions', () => {
-  it('end with the result of the Job and report its pod\'s termination message [S3.28]', async () => {
+  it("end with the result of the Job and report its pod's termination message [S3.28]", async () => {
     const rows: Row[] = [
       { name: 'good', action: job({}), status: { phase: 'Succeeded' } },
       {

@@ -176,7 +176,7 @@ describe('a revert', () => {
     expect(undos('maybe')).toEqual(['/maybe/undo-slow', '/maybe/undo-unclear', '/maybe/undo-done']);
   });
 
-  it('works after the run\'s history is deleted from Temporal [S5.18]', async () => {
+  it("works after the run's history is deleted from Temporal [S5.18]", async () => {
     await make('kept-old', { a: '1' });
     await stack.simplePlan('kept', [
       write('apply', 'Apply', 'kept-old', { a: '2' }),
@@ -300,7 +300,7 @@ describe('an action whose object is rejected at admission', () => {
     }
   });
 
-  it('fails immediately with a policy\'s message, but is retried if a webhook is unavailable [S3.6]', async () => {
+  it("fails immediately with a policy's message, but is retried if a webhook is unavailable [S3.6]", async () => {
     const name = `${policy}-${stack.namespace}`;
     const selector = { matchLabels: { 'kubernetes.io/metadata.name': stack.namespace } };
     const rule = {

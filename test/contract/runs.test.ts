@@ -81,7 +81,7 @@ const version = (object: { metadata: { resourceVersion?: string } } | undefined)
   Number(object?.metadata.resourceVersion);
 
 describe('an execution', () => {
-  it('cannot override its plan\'s fields: they are pruned, or rejected under strict validation [SEC4]', async () => {
+  it("cannot override its plan's fields: they are pruned, or rejected under strict validation [SEC4]", async () => {
     await stack.simplePlan('fixed', [http('a', `${recorder.url}/fixed`)]);
     const fields = {
       serviceAccountName: 'admin',
@@ -206,28 +206,34 @@ describe('an execution', () => {
     expect(JSON.stringify(ended.status).length).toBeLessThan(20_000);
   });
 
-  it('does not start if it exceeds 8 MiB, and reports how to fix that [S5.20]', { tags: ['nightly'] }, async () => {
-    const body = 'b'.repeat(1_000_000);
-    const names = Array.from({ length: 9 }, (_, n) => `huge-${n}`);
-    await Promise.all(
-      names.map((name) =>
-        unreviewed.workflow(name, {
-          actions: [{ name: 'a', type: 'HTTP', http: { url: `${recorder.url}/huge`, method: 'POST', body } }],
-        }),
-      ),
-    );
-    await unreviewed.create({
-      ...key('DRPlan', 'huge', unreviewed),
-      metadata: { name: 'huge', namespace: unreviewed.namespace },
-      spec: { stages: [{ name: 's', workflows: names.map((name) => ({ workflowRef: { name } })) }] },
-    });
-    const ended = await unreviewed.ended(await unreviewed.execute('huge'));
-    expect(ended.status).toMatchObject({ phase: 'Failed' });
-    expect(ended.status?.message).toMatch(/MiB.*8(\.0)? MiB.*split the plan/);
-    expect(recorder.of('/huge')).toHaveLength(0);
-    expect((await unreviewed.getPlan('huge')).status?.currentExecution).toBeUndefined();
-    await Promise.all(names.map((name) => unreviewed.kube.delete(key('DRWorkflow', name, unreviewed))));
-  });
+  it(
+    'does not start if it exceeds 8 MiB, and reports how to fix that [S5.20]',
+    { tags: ['nightly'] },
+    async () => {
+      const body = 'b'.repeat(1_000_000);
+      const names = Array.from({ length: 9 }, (_, n) => `huge-${n}`);
+      await Promise.all(
+        names.map((name) =>
+          unreviewed.workflow(name, {
+            actions: [
+              { name: 'a', type: 'HTTP', http: { url: `${recorder.url}/huge`, method: 'POST', body } },
+            ],
+          }),
+        ),
+      );
+      await unreviewed.create({
+        ...key('DRPlan', 'huge', unreviewed),
+        metadata: { name: 'huge', namespace: unreviewed.namespace },
+        spec: { stages: [{ name: 's', workflows: names.map((name) => ({ workflowRef: { name } })) }] },
+      });
+      const ended = await unreviewed.ended(await unreviewed.execute('huge'));
+      expect(ended.status).toMatchObject({ phase: 'Failed' });
+      expect(ended.status?.message).toMatch(/MiB.*8(\.0)? MiB.*split the plan/);
+      expect(recorder.of('/huge')).toHaveLength(0);
+      expect((await unreviewed.getPlan('huge')).status?.currentExecution).toBeUndefined();
+      await Promise.all(names.map((name) => unreviewed.kube.delete(key('DRWorkflow', name, unreviewed))));
+    },
+  );
 
   it('emits Events for every outcome [S5.22] [S5.28]', async () => {
     await stack.simplePlan(

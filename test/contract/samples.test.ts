@@ -123,7 +123,7 @@ describe('samples', () => {
       /spec\.actions\[0\]\.job\.template\.spec\.template.*(pod|template)/s,
     ],
     [
-      'a plan\'s failure policy on a workflow',
+      "a plan's failure policy on a workflow",
       'DRWorkflow',
       { failurePolicy: 'Stop', actions: [{ name: 'a', type: 'HTTP', http: { url: 'http://x/' } }] },
       /failurePolicy.*Stop.*FailFast/s,

@@ -88,11 +88,7 @@ it.each<[string, () => string, RegExp]>([
     () => `${head}metadata: {name: a, namespace: ${'n'.repeat(10_000)}}\n`,
     /metadata\.namespace .* the limit is 63/,
   ],
-  [
-    'a name with path traversal',
-    () => `${head}metadata: {name: ../../secrets/x}\n`,
-    /metadata\.name .*"\/"/,
-  ],
+  ['a name with path traversal', () => `${head}metadata: {name: ../../secrets/x}\n`, /metadata\.name .*"\/"/],
   ['a tag that creates a function', () => `${head}metadata: {name: a}\ndata: !!js/function 'x'\n`, /tag/i],
   ['no object', () => '---\n---\n', /manifest/],
 ])('rejects a manifest with %s [SEC11] [S6.17]', async (_, text, message) => {

@@ -195,7 +195,7 @@ describe('a backup', () => {
   it('requires a choice about Secrets, warns without them, and never overwrites a file', async () => {
     const undecided = await drover('backup', `${file}.2`);
     expect(undecided.code).toBe(64);
-    expect(undecided.err).toContain("specify whether to include Secrets in the archive");
+    expect(undecided.err).toContain('specify whether to include Secrets in the archive');
     const without = await drover('backup', `${file}.2`, '--without-secrets');
     expect(without.err).toContain('WITHOUT SECRETS');
     expect(without.code).toBe(0);

@@ -90,8 +90,16 @@ describe('a workflow', () => {
       [http('a', 'http://x/', { dependsOn: ['b'] }), http('b', 'http://x/', { dependsOn: ['a'] })],
       /dependsOn.*a.*b/s,
     ],
-    ['that reads the output of an unknown action', [http('a', 'http://x/{{ .outputs.nowhere.phase }}')], /nowhere/],
-    ['with a condition that is not valid CEL', [http('a', 'http://x/', { when: 'outputs.' })], /actions\[0\]\.when/],
+    [
+      'that reads the output of an unknown action',
+      [http('a', 'http://x/{{ .outputs.nowhere.phase }}')],
+      /nowhere/,
+    ],
+    [
+      'with a condition that is not valid CEL',
+      [http('a', 'http://x/', { when: 'outputs.' })],
+      /actions\[0\]\.when/,
+    ],
     ['with an unknown hook type', [http('a', 'http://x/', { hookType: 'pre-flight' })], /hookType/],
     [
       'with an unknown cluster execution mode',
@@ -278,11 +286,7 @@ describe('an execution', () => {
       http('a', 'http://127.0.0.1:9/down', { retryPolicy: { limit: 1, interval: '50ms' } }),
       /127\.0\.0\.1:9.*(refused|ECONNREFUSED)/s,
     ],
-    [
-      'targets a blocked address',
-      http('a', 'http://169.254.169.254/latest/meta-data'),
-      /169\.254\.169\.254/,
-    ],
+    ['targets a blocked address', http('a', 'http://169.254.169.254/latest/meta-data'), /169\.254\.169\.254/],
     [
       'writes a kind that is not installed',
       manifest('apiVersion: nowhere.io/v1\nkind: Widget\nmetadata: {name: w}'),

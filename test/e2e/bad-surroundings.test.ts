@@ -107,12 +107,12 @@ describe('the bridge and the worker exit with a clear message', () => {
     [
       'with a client certificate that does not match its key',
       () => surroundings({ ...GOOD, key: 'strange-key' }),
-/Temporal client certificate \(.*\/cert\) does not match the Temporal client key \(.*strange-key\): provide/,
+      /Temporal client certificate \(.*\/cert\) does not match the Temporal client key \(.*strange-key\): provide/,
     ],
     [
       'with a client certificate that has expired',
       () => surroundings({ ...GOOD, cert: 'expired-cert', key: 'expired-key' }),
-/Temporal client certificate \(.*expired-cert\) expired on .*: renew it/,
+      /Temporal client certificate \(.*expired-cert\) expired on .*: renew it/,
     ],
     [
       'if the connection to Temporal is refused',

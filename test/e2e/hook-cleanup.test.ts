@@ -75,7 +75,7 @@ describe('hookCleanup', () => {
     expect(await find(strict)).toBeDefined();
   });
 
-  it('deletes nothing if the hook\'s condition is false [S1.22]', async () => {
+  it("deletes nothing if the hook's condition is false [S1.22]", async () => {
     const plan = unique('when');
     await stack.create({ ...configMap(plan), metadata: { name: plan, namespace: stack.namespace } });
     await stack.simplePlan(plan, [{ ...creates(plan, { beforeCreate: true }), when: 'runMode == "Drill"' }]);

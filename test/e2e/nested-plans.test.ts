@@ -64,7 +64,7 @@ async function twoPlans(inner: Action[], action: Partial<Action> = {}, after: Ac
 const slow = (path: string, more: Partial<Action> = {}) => call('slow', `${path}?delay=20000`, more);
 
 describe('a nested plan', () => {
-  it('runs in its own execution, with the parent\'s requester and parameters, and is reverted with the parent [S3.58]', async () => {
+  it("runs in its own execution, with the parent's requester and parameters, and is reverted with the parent [S3.58]", async () => {
     const stem = unique('ok');
     await stack.simplePlan(
       `${stem}-inner`,

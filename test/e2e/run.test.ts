@@ -439,7 +439,7 @@ describe('onFailure: Rollback', () => {
     expect(actionAt(ended, 0, 0, 1)).toMatchObject({ phase: 'Failed', reason: 'Interrupted' });
   });
 
-  it('undoes the run\'s changes, ends Failed, and reports the rollback [S4.13]', async () => {
+  it("undoes the run's changes, ends Failed, and reports the rollback [S4.13]", async () => {
     await stack.simplePlan(
       'saga',
       [

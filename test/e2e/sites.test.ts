@@ -68,7 +68,7 @@ const requests = (path: string, count: number) =>
     (all) => all.length >= count,
   );
 
-it('a site\'s workers run and undo only the actions of that site [S3.60]', async () => {
+it("a site's workers run and undo only the actions of that site [S3.60]", async () => {
   const name = unique('site');
   await startSiteWorker(name);
   const inside = recorder.url.replace('127.0.0.1', 'localhost');

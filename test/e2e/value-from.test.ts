@@ -124,7 +124,7 @@ describe('a value from an object', () => {
     expect(await fails(name, { params: [kind] })).toMatchObject({ reason: 'ValueNotFound' });
   });
 
-  it('is looked up as the run\'s ServiceAccount [S1.23]', async () => {
+  it("is looked up as the run's ServiceAccount [S1.23]", async () => {
     const name = unique('who');
     await configMap(name, 'a');
     await stack.create({

@@ -172,7 +172,7 @@ it('validates files of a new kind in the CLI', async () => {
     JSON.stringify({ apiVersion: TOYS, kind: 'Lamp', metadata: { name: 'a' }, spec: { colour: 1 } }),
   );
   await expect(drover('validate', file)).rejects.toThrow(
-    "error InvalidField spec.colour: is 1; must be a string",
+    'error InvalidField spec.colour: is 1; must be a string',
   );
 });
 

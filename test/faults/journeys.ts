@@ -136,9 +136,11 @@ export async function travel(
     }
   }
   const gone = (of: WatchedKind, name: string): Promise<void> =>
-    pollFor(`${of} ${name} is deleted`, () => (objects.life(of, name).exists ? undefined : true), 300_000).then(
-      () => undefined,
-    );
+    pollFor(
+      `${of} ${name} is deleted`,
+      () => (objects.life(of, name).exists ? undefined : true),
+      300_000,
+    ).then(() => undefined);
   const jobRuns = (): Promise<true> =>
     pollFor(
       () => `the Job of ${id} exists: ${JSON.stringify(watched(`${id}-x`)?.status)}`,
@@ -213,7 +215,8 @@ export async function travel(
       await gone('Job', name);
     }
     checkEffects(endpoint, id, opened ? ['open', 'close'] : canUndo ? ['close'] : [], report);
-    if (objects.life('ConfigMap', `${id}-new`).uids.length > 0) report('an action started after the run ended');
+    if (objects.life('ConfigMap', `${id}-new`).uids.length > 0)
+      report('an action started after the run ended');
   }
 
   /**
@@ -267,7 +270,8 @@ export async function travel(
     case 'rivals': {
       const both = await Promise.all([ended(`${id}-x`), ended(`${id}-y`)]);
       const phases = both.map(({ status }) => status?.phase).sort();
-      if (phases.join() !== 'Failed,Succeeded') report(`exactly one of two competing executions must succeed: ${phases.join(', ')}`);
+      if (phases.join() !== 'Failed,Succeeded')
+        report(`exactly one of two competing executions must succeed: ${phases.join(', ')}`);
       checkEffects(endpoint, id, ['open'], report);
       await once('ConfigMap', `${id}-new`);
       break;
@@ -275,7 +279,8 @@ export async function travel(
     case 'trespass': {
       const found = await ended(`${id}-x`);
       const { phase, message } = found.status ?? {};
-      if (phase !== 'Failed') report(`the run with a forbidden action is ${phase} instead of Failed: ${message}`);
+      if (phase !== 'Failed')
+        report(`the run with a forbidden action is ${phase} instead of Failed: ${message}`);
       const { reason, effect } = actionIn(found, 'trespass') ?? {};
       if (reason !== 'Forbidden') report(`the forbidden action ended with ${reason} instead of Forbidden`);
       if (effect === 'Done') report('the forbidden action is reported as having had an effect');
@@ -299,7 +304,8 @@ export async function travel(
       checkEffects(endpoint, id, ['open'], report);
       await revert(`${id}-x`);
       checkEffects(endpoint, id, ['open', 'close'], report);
-      if (objects.life('ConfigMap', `${id}-new`).uids.length > 0) report('an action started after the cancellation');
+      if (objects.life('ConfigMap', `${id}-new`).uids.length > 0)
+        report('an action started after the cancellation');
       break;
     }
     case 'delete': {

@@ -48,7 +48,9 @@ const OPTIONS = {
       means: 'the same seed produces the same fault schedule',
     }),
     faults: setting(count({ min: 0 }), '330', { means: 'total number of faults' }),
-    only: optional(only, { means: 'one boundary and process, such as lock×bridge, or one external operation on a run' }),
+    only: optional(only, {
+      means: 'one boundary and process, such as lock×bridge, or one external operation on a run',
+    }),
     piece: optional(listOf(oneOf(...SET_PIECES)), {
       means: 'scripted scenarios to run first',
       otherwise: 'all of them in a session that covers every boundary and process',

@@ -92,7 +92,8 @@ export async function checkPlan(
   if (holder?.uid === uid) report(`the plan is still locked by ${holder.name}, which has finished`);
   const rows = (found?.status?.executionHistory ?? []).filter((row) => row.uid === uid);
   if (rows.length !== 1) report(`the plan's history has ${rows.length} entries for the execution`);
-  else if (rows[0]?.phase !== phase) report(`the plan's history has phase ${rows[0]?.phase} instead of ${phase}`);
+  else if (rows[0]?.phase !== phase)
+    report(`the plan's history has phase ${rows[0]?.phase} instead of ${phase}`);
 }
 
 export const DR = { apiVersion: 'dr.bkbcs.tencent.com/v1alpha1' };

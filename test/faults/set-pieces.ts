@@ -237,7 +237,8 @@ async function twoClusters({ plant, endpoint, objects, log }: Stage, report: Rep
     }
     await cancel(plant.kube, `${id}-x`);
     const stopped = await ended(plant.kube, `${id}-x`);
-    if (stopped.status?.phase !== 'Cancelled') report(`${id}-x is ${stopped.status?.phase} after its cancellation`);
+    if (stopped.status?.phase !== 'Cancelled')
+      report(`${id}-x is ${stopped.status?.phase} after its cancellation`);
     checkEffects(endpoint, id, ['open'], report);
     await checkPlan(plant, id, uid, 'Cancelled', report);
     await checkRun(plant, stopped, report);

@@ -145,7 +145,8 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
         const target = outside.get(passage.journey);
         outside.delete(passage.journey);
         const workflowId = target?.workflowId();
-        if (workflowId === undefined) throw new Error(`${passage.journey} has no run for the external operation`);
+        if (workflowId === undefined)
+          throw new Error(`${passage.journey} has no run for the external operation`);
         await pollFor(
           `${strike.act} of ${workflowId}`,
           () =>

@@ -95,7 +95,9 @@ it(
     await shell(`kubectl patch configmap hello -p '{"data": {"by": "restart"}}'`);
     await waitForPhase('Succeeded');
     expect(await readRun()).toBe(runId);
-    expect(await readFile(join(folder, 'bridge', 'bridge.log'), 'utf8')).not.toContain('a different Temporal');
+    expect(await readFile(join(folder, 'bridge', 'bridge.log'), 'utf8')).not.toContain(
+      'a different Temporal',
+    );
 
     await shell(`helm uninstall drover --namespace ${SYSTEM}`);
     expect(await shell(`kubectl -n ${SYSTEM} get pvc -o name`)).toContain('drover-temporal-dev');

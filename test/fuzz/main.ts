@@ -53,7 +53,9 @@ for (; work.seen() < cases; seed += 1) {
     const reason =
       errorInstance instanceof Error ? (errorInstance.stack ?? errorInstance.message) : String(errorInstance);
     const how = `${values.undo ? '--undo ' : ''}--seed ${seed} --cases 1 --path ${counterexamplePath ?? '0'}`;
-    process.stdout.write(`FAILED after ${work.seen()} cases\n${reason}\n\nto reproduce: npm run fuzz -- ${how}\n`);
+    process.stdout.write(
+      `FAILED after ${work.seen()} cases\n${reason}\n\nto reproduce: npm run fuzz -- ${how}\n`,
+    );
     process.exit(1);
   }
   if (values.path !== undefined) break;

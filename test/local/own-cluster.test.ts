@@ -38,7 +38,7 @@ it('starts nothing before confirmation, or after it is declined', async () => {
 });
 
 it.for([undefined, 'true'])(
-  'passes the user\'s DROVER_EGRESS_ALLOW_LOOPBACK to the worker: %s',
+  "passes the user's DROVER_EGRESS_ALLOW_LOOPBACK to the worker: %s",
   async (allowed) => {
     vi.stubEnv('DROVER_EGRESS_ALLOW_LOOPBACK', allowed);
     const program = `

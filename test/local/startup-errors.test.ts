@@ -88,7 +88,7 @@ describe('"run"', () => {
     const { code, err } = await here('run', 'plain', '-p', 'targe=c');
     // There is no terminal to prompt on.
     expect(code).toBe(4);
-    expect(err).toContain("parameter \"targe\" is not used; did you mean \"target\"?");
+    expect(err).toContain('parameter "targe" is not used; did you mean "target"?');
     expect(err).toMatch(/ServiceAccount "nobody-made-it", which the plan runs as, does not exist/);
   });
 

@@ -99,7 +99,7 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
       expect(await migration.audit()).toEqual([]);
     });
 
-    it('reads snappy-compressed chunks, and drops and counts a report on another hub\'s topic [M9.1] [M9.2]', async () => {
+    it("reads snappy-compressed chunks, and drops and counts a report on another hub's topic [M9.1] [M9.2]", async () => {
       const { kafka, gateway } = (await ports()) ?? {};
       const { data, ...attributes } = encodeMessage(
         {

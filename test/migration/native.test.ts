@@ -353,7 +353,7 @@ describe('bad input', () => {
     expect(await cases['the results need that name'].data()).toEqual({ mine: 'yes' });
   });
 
-  it('in the run\'s annotations is reverted if no admission webhook rejects it [M1.2]', async () => {
+  it("in the run's annotations is reverted if no admission webhook rejects it [M1.2]", async () => {
     const migration = await stand.migrate(['a'], { to: 'nowhere' }, { namespace: UNADMITTED });
     const { metadata } = await migration.ended();
     await migration.annotate({ [MIGRATION_ANNOTATIONS.runId]: 'edited', [ANNOTATIONS.stamp]: 'edited' });
@@ -365,19 +365,23 @@ describe('bad input', () => {
   });
 
   // Admission fails open after a few seconds, which a busy machine can exceed.
-  it('is rejected by the admission webhook, which also records the requester [M1.2] [M1.3] [M1.8]', NIGHTLY, async () => {
-    await expect(stand.migrate(['a'], { supportedConfigs: { stageTimeout: '25h' } })).rejects.toThrow(
-      'stageTimeout',
-    );
-    const migration = await stand.migrate(['a'], {}, { namespace: GLOBAL_HUB_NAMESPACE });
-    expect((await migration.ended()).metadata.annotations?.[ANNOTATIONS.requestedBy]).toBe('drover:admin');
-    await expect(migration.annotate({ [MIGRATION_ANNOTATIONS.epoch]: '7' })).rejects.toThrow(
-      'cannot be changed',
-    );
-    await expect(
-      stand.global.patch(migration.key, { spec: { to: 'hub-c' } }, { kind: 'merge' }),
-    ).rejects.toThrow('spec: cannot be changed');
-  });
+  it(
+    'is rejected by the admission webhook, which also records the requester [M1.2] [M1.3] [M1.8]',
+    NIGHTLY,
+    async () => {
+      await expect(stand.migrate(['a'], { supportedConfigs: { stageTimeout: '25h' } })).rejects.toThrow(
+        'stageTimeout',
+      );
+      const migration = await stand.migrate(['a'], {}, { namespace: GLOBAL_HUB_NAMESPACE });
+      expect((await migration.ended()).metadata.annotations?.[ANNOTATIONS.requestedBy]).toBe('drover:admin');
+      await expect(migration.annotate({ [MIGRATION_ANNOTATIONS.epoch]: '7' })).rejects.toThrow(
+        'cannot be changed',
+      );
+      await expect(
+        stand.global.patch(migration.key, { spec: { to: 'hub-c' } }, { kind: 'merge' }),
+      ).rejects.toThrow('spec: cannot be changed');
+    },
+  );
 
   it('is detected by a preflight check, which claims no cluster [M3.2] [M7.2]', async () => {
     const [name, other = ''] = await stand.clusters(2);
@@ -422,7 +426,10 @@ describe('an attacker with access only to Temporal', () => {
       const args = [{ voucher: forged, times, batch: { kind: 'withdraw', number: 1, clusters: [cluster] } }];
       expect(
         await stand.temporal.workflow.execute('migrationBatch', { workflowId: id, taskQueue, args }),
-      ).toMatchObject({ done: [], failures: { [cluster]: { message: expect.stringMatching(/signed token|token signed/) } } });
+      ).toMatchObject({
+        done: [],
+        failures: { [cluster]: { message: expect.stringMatching(/signed token|token signed/) } },
+      });
     }
     expect(await stand.hub('hub-a').get({ ...HUB_KINDS.cluster, name: cluster })).toMatchObject({
       spec: { hubAcceptsClient: false },

@@ -149,7 +149,7 @@ describe('a trace of a run', () => {
     expect(ended).toMatchObject({ trace_id: traceId(), plan: 'traced' });
   });
 
-  it('continues the traceparent that the execution\'s creator set', async () => {
+  it("continues the traceparent that the execution's creator set", async () => {
     const theirs = { trace: 'c0ffee00c0ffee00c0ffee00c0ffee00', span: 'c0ffee00c0ffee00' };
     const made = await stack.create<DRPlanExecution>({
       apiVersion: execution.apiVersion,
@@ -190,7 +190,7 @@ describe('a trace of a run', () => {
 });
 
 describe('metrics with exemplars', () => {
-  it('attach a run\'s trace ID to its histogram bucket, in OpenMetrics format', async () => {
+  it("attach a run's trace ID to its histogram bucket, in OpenMetrics format", async () => {
     const response = await fetch(servers.endpoints.metrics.bridge ?? '');
     expect(response.headers.get('content-type')).toMatch(/^application\/openmetrics-text/);
     const page = await response.text();
@@ -257,7 +257,7 @@ describe('profiles', () => {
     const odd = await ask('worker', '/drover/profiles/cpu?seconds=soon', token);
     expect([odd.status, await odd.text()]).toEqual([
       400,
-      "seconds=\"soon\": expected an integer from 1 to 300\n",
+      'seconds="soon": expected an integer from 1 to 300\n',
     ]);
     expect(await (await ask('worker', '/drover/profiles/cpu?seconds=1&thread=x', token)).text()).toMatch(
       /^thread="x": expected one of main, thread-/,

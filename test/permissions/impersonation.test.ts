@@ -183,7 +183,7 @@ it.each(['', ' ', 'a b', 'default:default'])(
   },
 );
 
-it('reads an action\'s Secrets as the service account [SEC2]', async () => {
+it("reads an action's Secrets as the service account [SEC2]", async () => {
   const refused = await act('powerless', call('refused', 'credentials'));
   expect(refused).toMatchObject({ phase: 'Failed', reason: 'Forbidden', effect: 'None' });
   expect(recorder.of('/refused')).toHaveLength(0);

@@ -146,18 +146,22 @@ it(
   },
 );
 
-it('stops watching on cancel without stopping the move, and reverts only when the peer is ready [P15.3]', NIGHTLY, async () => {
-  const app = await new Application(stand, 'cancel').deploy();
-  const plan = await openPlan([app], [move('Relocate', app, { timeout: '60s' })]);
-  await stand.west.knobs({ restoreDelay: HOUR_MS });
-  await plan.run();
-  await app.waitsAt('R6');
-  await plan.cli('cancel', 'run', '--yes');
-  expect(await plan.ended('run')).toMatchObject([{ reason: 'Cancelled', effect: 'Done' }]);
-  expect(await plan.revert('early')).toMatchObject([{ phase: 'Failed', reason: 'PeerNotReady' }]);
-  await stand.west.knobs({ restoreDelay: 0 });
-  await app.restsOn('west');
-  expect(await plan.revert()).toMatchObject([{ phase: 'Succeeded' }]);
-  await app.restsOn('east');
-  await app.remove();
-});
+it(
+  'stops watching on cancel without stopping the move, and reverts only when the peer is ready [P15.3]',
+  NIGHTLY,
+  async () => {
+    const app = await new Application(stand, 'cancel').deploy();
+    const plan = await openPlan([app], [move('Relocate', app, { timeout: '60s' })]);
+    await stand.west.knobs({ restoreDelay: HOUR_MS });
+    await plan.run();
+    await app.waitsAt('R6');
+    await plan.cli('cancel', 'run', '--yes');
+    expect(await plan.ended('run')).toMatchObject([{ reason: 'Cancelled', effect: 'Done' }]);
+    expect(await plan.revert('early')).toMatchObject([{ phase: 'Failed', reason: 'PeerNotReady' }]);
+    await stand.west.knobs({ restoreDelay: 0 });
+    await app.restsOn('west');
+    expect(await plan.revert()).toMatchObject([{ phase: 'Succeeded' }]);
+    await app.restsOn('east');
+    await app.remove();
+  },
+);

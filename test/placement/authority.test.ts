@@ -109,7 +109,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     await app.restsOn('east');
   });
 
-  it('a tenant\'s ApplicationSet grants no access to another namespace [P1.6]', async ({ expect }) => {
+  it("a tenant's ApplicationSet grants no access to another namespace [P1.6]", async ({ expect }) => {
     await deployTo('victim', { namespace: 'tenant', name: 'grab' });
     const says = await protect({ namespace: 'tenant', name: 'grab' });
     expect(await says('ValidationFailed')).toContain('--gitops-namespaces');
@@ -118,7 +118,9 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     ).toBeUndefined();
   });
 
-  it('a placement that is restored before its ApplicationSet waits for it [P1.6] [P2.5]', async ({ expect }) => {
+  it('a placement that is restored before its ApplicationSet waits for it [P1.6] [P2.5]', async ({
+    expect,
+  }) => {
     const place = { namespace: 'argocd', name: 'early' };
     const says = await protect({ ...place, annotations: { [RAMEN_ANNOTATIONS.appNamespace]: 'books' } });
     expect(await says('ValidationFailed')).toContain('restore its ApplicationSet');
@@ -129,7 +131,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     ).toBeDefined();
   });
 
-  it('a placement with conflicting object names never touches the other\'s objects, even on deletion [P2.9]', async ({
+  it("a placement with conflicting object names never touches the other's objects, even on deletion [P2.9]", async ({
     expect,
   }) => {
     const app = await new Application(stand, 'prod-shop').deploy();
@@ -153,7 +155,9 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     expect(await objects()).toEqual(before);
   });
 
-  it('the namespaces of a discovered application are created on its peer [P2.7] [P5.1]', async ({ expect }) => {
+  it('the namespaces of a discovered application are created on its peer [P2.7] [P5.1]', async ({
+    expect,
+  }) => {
     await protect({ namespace: 'ramen-ops', name: 'found' }, { protectedNamespaces: ['legacy'] });
     await expect
       .poll(() => stand.west.kube.get({ ...KINDS.namespace, name: 'legacy' }), { timeout: stand.patienceMs })

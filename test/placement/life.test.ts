@@ -113,9 +113,7 @@ describe.concurrent('with both clusters healthy', { timeout: 400_000 }, () => {
   }) => {
     const app = await new Application(stand, 'wrong').deploy();
     const north = { spec: { action: 'Failover', failoverCluster: 'north' } };
-    await expect(app.patch(north)).rejects.toThrow(
-      'spec.failoverCluster "north": must be one of east, west',
-    );
+    await expect(app.patch(north)).rejects.toThrow('spec.failoverCluster "north": must be one of east, west');
     await expect(app.patch({ spec: { drPolicyRef: { name: 'metro' } } })).rejects.toThrow(
       'drPolicyRef is immutable',
     );
@@ -217,7 +215,9 @@ it(
     await stand.east.kill('agents', 's3');
     await stand.hub.delete(doomed.key);
     await app.relocate('west');
-    expect(await app.says('Stuck', 'ClusterUnreachable')).toContain('use Failover to leave an unreachable cluster');
+    expect(await app.says('Stuck', 'ClusterUnreachable')).toContain(
+      'use Failover to leave an unreachable cluster',
+    );
     await app.event('DRPCStuck');
     await app.says('Protected', 'Unknown');
     const metrics = await fetch(

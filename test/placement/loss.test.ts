@@ -206,7 +206,7 @@ it(
 
 // This test must run last, because the rollback breaks the recorded hub history.
 it(
-  'does not resume an old failover after the hub\'s etcd is rolled back while the agents run (Ramen 250, 300) [P3.8] [P13.3]',
+  "does not resume an old failover after the hub's etcd is rolled back while the agents run (Ramen 250, 300) [P3.8] [P13.3]",
   NIGHTLY,
   async () => {
     const app = await new Application(stand, 'back').deploy({ storageClass: 'regional-mode' });

@@ -137,7 +137,7 @@ it('the work agent repairs drift without rewriting an unchanged status [P17.1]',
 });
 
 describe('data is lost when', () => {
-  it('a primary\'s decision is removed without a final sync [P17.2] (a)', async () => {
+  it("a primary's decision is removed without a final sync [P17.2] (a)", async () => {
     const manual = await begin('loss-a');
     const { east, west } = stand;
     await manual.deploy(east, west);

@@ -278,26 +278,30 @@ it('reports a service account that lacks permissions in status [P1.7] [P11.2]', 
   await app.remove();
 });
 
-it('waits for a missing DRPolicy, and blocks its deletion while it is referenced [P2.2] [P14.1]', NIGHTLY, async () => {
-  const app = await new Application(stand, 'late').create({ spec: { drPolicyRef: { name: 'late' } } });
-  expect(await app.says('Available', 'Error')).toContain('DRPolicy "late" does not exist');
-  const policy = { apiVersion: RAMEN_API, kind: 'DRPolicy' };
-  await stand.hub.create({
-    ...policy,
-    metadata: { name: 'late' },
-    spec: { drClusters: ['east', 'west'], schedulingInterval: '1m' },
-  });
-  await app.restsOn('east');
-  await stand.hub.delete({ ...policy, name: 'late' });
-  await app.test('west');
-  await app.failOver('west');
-  await app.restsOn('west');
-  await app.remove();
-  await poll(
-    () => stand.hub.get({ ...policy, name: 'late' }),
-    (found) => found === undefined,
-  );
-});
+it(
+  'waits for a missing DRPolicy, and blocks its deletion while it is referenced [P2.2] [P14.1]',
+  NIGHTLY,
+  async () => {
+    const app = await new Application(stand, 'late').create({ spec: { drPolicyRef: { name: 'late' } } });
+    expect(await app.says('Available', 'Error')).toContain('DRPolicy "late" does not exist');
+    const policy = { apiVersion: RAMEN_API, kind: 'DRPolicy' };
+    await stand.hub.create({
+      ...policy,
+      metadata: { name: 'late' },
+      spec: { drClusters: ['east', 'west'], schedulingInterval: '1m' },
+    });
+    await app.restsOn('east');
+    await stand.hub.delete({ ...policy, name: 'late' });
+    await app.test('west');
+    await app.failOver('west');
+    await app.restsOn('west');
+    await app.remove();
+    await poll(
+      () => stand.hub.get({ ...policy, name: 'late' }),
+      (found) => found === undefined,
+    );
+  },
+);
 
 it.for([
   ['edited', [{ clusterName: 'east', reason: 'RetainedForFailover' }], 'none with east retained'],

@@ -22,7 +22,8 @@ afterAll(() => stack.close());
 /** Reads the current PIDs of the bridge and the worker, which other tests may have restarted. */
 async function programs(): Promise<{ bridge: number; worker: number }> {
   const { bridge, worker } = (await readEndpoints(dataPaths(servers.dataDir).endpoints))?.pids ?? {};
-  if (typeof bridge !== 'number' || typeof worker !== 'number') throw new Error('the bridge and the worker must be running');
+  if (typeof bridge !== 'number' || typeof worker !== 'number')
+    throw new Error('the bridge and the worker must be running');
   return { bridge, worker };
 }
 

@@ -116,5 +116,7 @@ it('rejects a plan at admission if it is too large to run or revert, and reports
   }));
   const asked = await ask(stack.namespace, 'DRPlan', 'long', { stages });
   expect(asked.status).toBe(403);
-  expect(asked.message).toMatch(/would need \d{4} KiB of input, but Temporal accepts at most 1984 KiB; split the plan/);
+  expect(asked.message).toMatch(
+    /would need \d{4} KiB of input, but Temporal accepts at most 1984 KiB; split the plan/,
+  );
 });

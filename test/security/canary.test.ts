@@ -176,7 +176,7 @@ describe('a value from a Secret', () => {
   });
 
   it(
-    'appears in neither Temporal\'s description of a run nor the CLI\'s output [SEC9]',
+    "appears in neither Temporal's description of a run nor the CLI's output [SEC9]",
     { timeout: 180_000 },
     async () => {
       for (const execution of executions) {

@@ -188,12 +188,24 @@ describe('[SEC15] a run', () => {
   });
 
   it.each<[string, RegExp, (forged: RunInput) => void]>([
-    ['another deadline', /input differs from the input/, (own) => (own.startDeadline = '2099-01-01T00:00:00Z')],
+    [
+      'another deadline',
+      /input differs from the input/,
+      (own) => (own.startDeadline = '2099-01-01T00:00:00Z'),
+    ],
     ['another order', /input differs from the input/, (own) => own.stages.push(...copy(own.stages))],
     ['other time limits', /input differs from the input/, (own) => (own.bounds.settleMs = 1)],
-    ['another id in its identity', /sealed this input for a different workflow/, (own) => (own.run.workflowId = 'x')],
+    [
+      'another id in its identity',
+      /sealed this input for a different workflow/,
+      (own) => (own.run.workflowId = 'x'),
+    ],
     ['another uid', /cannot authenticate the run's identity/, (own) => (own.run.uid = randomUUID())],
-    ['another account', /cannot authenticate the run's identity/, (own) => (own.run.serviceAccountName = 'poor')],
+    [
+      'another account',
+      /cannot authenticate the run's identity/,
+      (own) => (own.run.serviceAccountName = 'poor'),
+    ],
     ['another snapshot', /cannot authenticate the run's identity/, (own) => (own.run.snapshot.digest = 'd')],
     ['another requester', /cannot authenticate the run's identity/, (own) => (own.run.requestedBy = 'admin')],
     ['an undo', /cannot authenticate the run's identity/, (own) => (own.run.rollsBack = true)],
@@ -406,7 +418,7 @@ describe('[SEC15] an approval', () => {
     );
     expect(actionAt(told, 0, 0, 0)).toMatchObject({
       phase: 'Running',
-      message: expect.stringContaining("this answer was not sent by the bridge"),
+      message: expect.stringContaining('this answer was not sent by the bridge'),
     });
     await handle.signal('cancel');
     expect((await stack.ended(execution)).status).toMatchObject({ phase: 'Cancelled' });

@@ -188,7 +188,7 @@ describe('[SEC16] the stored prior state [S3.18]', () => {
     expect(await store.find(owner, prior, undo)).toMatchObject(forged);
   });
 
-  it('is restored using the run\'s digest after its key is removed', async () => {
+  it("is restored using the run's digest after its key is removed", async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
     const after = planted('after').map(({ key, object }) => ({ key, object }));

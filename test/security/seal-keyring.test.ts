@@ -29,6 +29,8 @@ it('picks up a key that is added as the manual describes', async () => {
   expect(parseSealKeys(await source(true)()).map((one) => one.id)[0]).toBe(id);
 });
 
-it('explains the fix if the keyring\'s namespace does not exist', async () => {
-  await expect(source(true, 'nowhere')()).rejects.toThrow(/namespace nowhere does not exist; apply deploy\/rbac/);
+it("explains the fix if the keyring's namespace does not exist", async () => {
+  await expect(source(true, 'nowhere')()).rejects.toThrow(
+    /namespace nowhere does not exist; apply deploy\/rbac/,
+  );
 });

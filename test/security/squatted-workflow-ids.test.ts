@@ -70,7 +70,7 @@ const forgedStage = {
 } as const;
 const isForged = (execution: DRPlanExecution): boolean => JSON.stringify(execution.status).includes('orged');
 
-describe('[SEC15] a workflow under one of a run\'s unused IDs', () => {
+describe("[SEC15] a workflow under one of a run's unused IDs", () => {
   it('cannot update the status, finish the run or release the plan', async () => {
     const { execution, runId, input } = await running('spoken');
     const { run } = input;

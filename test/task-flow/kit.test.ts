@@ -255,7 +255,9 @@ describe.concurrent('the cache operator', PATIENT, () => {
     expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'upgrading']);
   });
 
-  test('[F9.1] [F9.2] [F9.4] an object\'s workflow continues as new, and its histories replay', async ({ expect }) => {
+  test("[F9.1] [F9.2] [F9.4] an object's workflow continues as new, and its histories replay", async ({
+    expect,
+  }) => {
     const space = await running();
     const handle = await handleOf(space);
     const first = stand.temporal.workflow.getHandle(
@@ -359,7 +361,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
         to,
       ),
     ).toMatchObject({ code: 0 });
-    expect(await readFile(join(to, 'crds.yaml'), 'utf8')).toContain("Number of members.");
+    expect(await readFile(join(to, 'crds.yaml'), 'utf8')).toContain('Number of members.');
     expect(await readFile(join(to, 'rbac.yaml'), 'utf8')).toContain('caches/status');
     expect(await readFile(join(to, 'reference.md'), 'utf8')).toContain('```mermaid');
   });

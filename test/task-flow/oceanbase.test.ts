@@ -169,7 +169,9 @@ describe.concurrent('concurrent tests', PATIENT, () => {
     },
   );
 
-  test('[F7.2] [F7.8] without admission, an invalid spec is reported in status and has no effect', async ({ expect }) => {
+  test('[F7.2] [F7.8] without admission, an invalid spec is reported in status and has no effect', async ({
+    expect,
+  }) => {
     const space = await Space.open(stand, { labels: { [LABELS.admission]: 'disabled' } });
     await space.create(OBCluster, 'db', {
       spec: { ...clusterSpec('db'), topology: [...topologyOf(1), ...topologyOf(1)] },

@@ -87,7 +87,7 @@ const run = async (name: string): Promise<TerraformRun | undefined> =>
 async function runOf(execution: DRPlanExecution): Promise<TerraformRun> {
   const seen = await stack.until(execution, (now) => site(now)?.outputs?.run !== undefined);
   const found = await run(site(seen)?.outputs?.run?.name ?? '');
-  if (found === undefined) throw new Error('the run in the action\'s outputs does not exist');
+  if (found === undefined) throw new Error("the run in the action's outputs does not exist");
   return found;
 }
 const reaches = (name: string, phase: string): Promise<TerraformRun | undefined> =>

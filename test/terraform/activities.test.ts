@@ -172,7 +172,10 @@ output "long" { value = "${'x'.repeat(2000)}" }
     await planned(slow);
     const worker = await bench.worker('one', settings);
     // The plan's runner needs a moment to exit.
-    await pollFor('free capacity', async () => (await worker.start(slow, `${slow}-apply`)).kind === 'started');
+    await pollFor(
+      'free capacity',
+      async () => (await worker.start(slow, `${slow}-apply`)).kind === 'started',
+    );
     const other = await bench.run(randomUUID(), '', { type: 'plan_only' });
     expect(await worker.start(other, `${other}-plan-1`)).toMatchObject({ kind: 'full' });
     // A full host still accepts an operation that it is already running.

@@ -68,7 +68,7 @@ const create = (kind: string, name: string, spec: object): Promise<KubeObject> =
 const happened = async (file: string): Promise<string[]> =>
   (await readFile(join(folder, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
 
-it('executes the runs of its pool, and after a kill during an apply the host\'s next agent resumes without repeating work [T2.5] [T16.1] [T7.4]', async () => {
+it("executes the runs of its pool, and after a kill during an apply the host's next agent resumes without repeating work [T2.5] [T16.1] [T7.4]", async () => {
   const { namespace, kube } = stack;
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'engine', namespace } });
   await create('Workspace', 'network', {

@@ -46,7 +46,7 @@ const inState = async (): Promise<string[]> =>
     instances.map(({ status }) => `${name} ${status ?? 'whole'}`),
   );
 
-it('a successful apply stores a final state and reports each resource\'s progress [T8.7] [T8.3] [T4.4]', async () => {
+it("a successful apply stores a final state and reports each resource's progress [T8.7] [T8.3] [T4.4]", async () => {
   const apply = await rig.planned({ files: firstAndSlow(0) });
   await apply.start();
   const result = await apply.result();
@@ -197,7 +197,7 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(result.moves.at(-1)).toMatchObject({ address: 'terraform_data.bad', status: 'failed' });
   });
 
-  it('a provisioner\'s orphaned process is terminated before the result is reported [T7.6]', async () => {
+  it("a provisioner's orphaned process is terminated before the result is reported [T7.6]", async () => {
     const apply = await rig.planned({
       files: noting('first', {
         then: `(trap '' TERM; sleep 60; echo orphan >> $SCRATCH/done) >/dev/null 2>&1 &`,
@@ -225,7 +225,9 @@ describe('an apply has no effect before it passes the fence [T8.1]', () => {
       phase: 'failed',
       reason: 'StaleState',
       hasNoEffect: true,
-      message: expect.stringMatching(/created from no state, but the workspace now has lineage .*, serial \d/),
+      message: expect.stringMatching(
+        /created from no state, but the workspace now has lineage .*, serial \d/,
+      ),
     });
     expect(await rig.happened('created')).toEqual(['first']);
   });
@@ -274,7 +276,7 @@ describe('an apply has no effect before it passes the fence [T8.1]', () => {
     expect(await rig.happened('created')).toEqual(['first']);
   });
 
-  it('reuses the plan\'s directory if it exists on this host, and recreates it otherwise', async () => {
+  it("reuses the plan's directory if it exists on this host, and recreates it otherwise", async () => {
     const plan = await rig.plan({ files });
     await plan.start();
     await plan.result();

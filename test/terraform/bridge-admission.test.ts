@@ -61,7 +61,11 @@ describe('invalid input is rejected with the path, the value and what is allowed
       files({ 'e.tofu': 'terraform {\n encryption {}\n}\n' }),
       /spec\.configuration\.files: e\.tofu.*encryption/,
     ],
-    ['a file outside the configuration', files({ '../x.tf': '' }), /spec\.configuration\.files: has an invalid file name "\.\.\/x\.tf"/],
+    [
+      'a file outside the configuration',
+      files({ '../x.tf': '' }),
+      /spec\.configuration\.files: has an invalid file name "\.\.\/x\.tf"/,
+    ],
     [
       'a reserved variable name',
       { variables: [{ key: 'TF_CLI_ARGS_plan', value: '-x', variableType: 'environment' }] },
@@ -124,7 +128,7 @@ describe('invalid input is rejected with the path, the value and what is allowed
 });
 
 describe('permissions', () => {
-  it('a run requires the verbs for its operations and use of its workspace\'s service account [T1.5]', async () => {
+  it("a run requires the verbs for its operations and use of its workspace's service account [T1.5]", async () => {
     const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
     await planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only' }));
     expect(await refusalOf(planner.as.create('TerraformRun', unique('r'), run()))).toMatch(
@@ -153,7 +157,7 @@ describe('permissions', () => {
     expect(await refusalOf(locker.as.change('Workspace', name, { locked: false }))).toMatch(/"unlock"/);
   });
 
-  it('the plan verb alone cannot read secrets through a run\'s own configuration or variables [T1.7]', async () => {
+  it("the plan verb alone cannot read secrets through a run's own configuration or variables [T1.7]", async () => {
     const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
     const own = run({ type: 'plan_only', ...files() });
     expect(await refusalOf(planner.as.create('TerraformRun', unique('r'), own))).toMatch(
@@ -266,7 +270,7 @@ describe('requests', () => {
     expect(records(made)).toEqual([]);
   });
 
-  it('are removed from the object and recorded, and a run\'s requester may cancel it [T1.5] [T1.8]', async () => {
+  it("are removed from the object and recorded, and a run's requester may cancel it [T1.5] [T1.8]", async () => {
     const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
     const name = unique('r');
     await planner.as.create('TerraformRun', name, run({ type: 'plan_only' }));

@@ -82,9 +82,7 @@ describe('a run', () => {
       await untilWorkspace(workspace, ({ status }) => status?.lock?.kind === 'run');
       const approve = (text: string) =>
         iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': text });
-      expect(await refusalOf(approve('0123456789ab'))).toMatch(
-        /digest \S+ does not match the pending plan/,
-      );
+      expect(await refusalOf(approve('0123456789ab'))).toMatch(/digest \S+ does not match the pending plan/);
       const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
       await approve(`${digest} looks right`);
       const applied = await ended(name);
@@ -99,7 +97,9 @@ describe('a run', () => {
         ({ status }) => status?.lock === undefined && status?.stateVersion?.resourceCount === 1,
       );
       expect(after?.status?.stateVersion?.serial).toBeGreaterThan(0);
-      expect(await refusalOf(approve(`${digest} late`))).toMatch(/the run is applied and no longer accepts requests/);
+      expect(await refusalOf(approve(`${digest} late`))).toMatch(
+        /the run is applied and no longer accepts requests/,
+      );
 
       expect(await refusalOf(iac.delete('Workspace', workspace))).toMatch(
         /its state has 1 resources; destroy them/,
@@ -137,7 +137,7 @@ describe('a run', () => {
   );
 
   it(
-    'needs no approval with autoApply, and starts a run in a trigger\'s target workspace [T1.1] [T6.6] [T12.1] [T12.4]',
+    "needs no approval with autoApply, and starts a run in a trigger's target workspace [T1.1] [T6.6] [T12.1] [T12.4]",
     { timeout: 300_000 },
     async () => {
       const [source, target] = [
@@ -169,50 +169,62 @@ describe('a run', () => {
     },
   );
 
-  it('requires an acknowledgment if the workspace changed after the plan [T6.5]', { timeout: 200_000 }, async () => {
-    const workspace = await makeWorkspace();
-    const name = await makeRun(workspace);
-    const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
-    await iac.change('Workspace', workspace, { variables: [{ key: 'size', value: '2' }] });
-    const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
-    const approve = (text: string) => iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': text });
-    const shown = await untilRun(name, ({ status }) => status?.acknowledge !== undefined);
-    expect(shown?.status?.acknowledge).toMatchObject([
-      { word: 'WorkspaceChanged', why: expect.stringContaining('variables changed after the plan') as string },
-    ]);
-    const { out } = await drover('tf', 'describe', name, '-n', stack.namespace);
-    expect(out).toContain(`tf approve ${name} --digest ${digest} --ack WorkspaceChanged`);
-    await approve(digest);
-    await poll(
-      () =>
-        stack.kube.list<{ reason?: string; regarding?: { name?: string } }>(
-          { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
-          { namespace: stack.namespace },
-        ),
-      ({ items }) =>
-        items.some(({ reason, regarding }) => reason === 'Acknowledge' && regarding?.name === name),
-      PATIENCE_MS,
-    );
-    await approve(`${digest} ack=WorkspaceChanged seen`);
-    expect((await ended(name))?.status?.phase).toBe('applied');
-  });
+  it(
+    'requires an acknowledgment if the workspace changed after the plan [T6.5]',
+    { timeout: 200_000 },
+    async () => {
+      const workspace = await makeWorkspace();
+      const name = await makeRun(workspace);
+      const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
+      await iac.change('Workspace', workspace, { variables: [{ key: 'size', value: '2' }] });
+      const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
+      const approve = (text: string) =>
+        iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': text });
+      const shown = await untilRun(name, ({ status }) => status?.acknowledge !== undefined);
+      expect(shown?.status?.acknowledge).toMatchObject([
+        {
+          word: 'WorkspaceChanged',
+          why: expect.stringContaining('variables changed after the plan') as string,
+        },
+      ]);
+      const { out } = await drover('tf', 'describe', name, '-n', stack.namespace);
+      expect(out).toContain(`tf approve ${name} --digest ${digest} --ack WorkspaceChanged`);
+      await approve(digest);
+      await poll(
+        () =>
+          stack.kube.list<{ reason?: string; regarding?: { name?: string } }>(
+            { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
+            { namespace: stack.namespace },
+          ),
+        ({ items }) =>
+          items.some(({ reason, regarding }) => reason === 'Acknowledge' && regarding?.name === name),
+        PATIENCE_MS,
+      );
+      await approve(`${digest} ack=WorkspaceChanged seen`);
+      expect((await ended(name))?.status?.phase).toBe('applied');
+    },
+  );
 
-  it('can be cancelled by annotation, and is removed when deleted [T15.4]', { timeout: 200_000 }, async () => {
-    const workspace = await makeWorkspace();
-    const first = await makeRun(workspace);
-    await untilRun(first, ({ status }) => status?.phase === 'apply_pending');
-    const second = await makeRun(workspace);
-    await untilRun(second, ({ status }) => status?.temporal !== undefined);
-    await iac.annotate('TerraformRun', second, { 'iac.drover.dev/cancel': 'true' });
-    expect((await ended(second))?.status?.phase).toBe('cancelled');
-    await iac.delete('TerraformRun', first);
-    await poll(
-      () => iac.get('TerraformRun', first),
-      (now) => now === undefined,
-      PATIENCE_MS,
-    );
-    await untilWorkspace(workspace, ({ status }) => status?.lock === undefined);
-  });
+  it(
+    'can be cancelled by annotation, and is removed when deleted [T15.4]',
+    { timeout: 200_000 },
+    async () => {
+      const workspace = await makeWorkspace();
+      const first = await makeRun(workspace);
+      await untilRun(first, ({ status }) => status?.phase === 'apply_pending');
+      const second = await makeRun(workspace);
+      await untilRun(second, ({ status }) => status?.temporal !== undefined);
+      await iac.annotate('TerraformRun', second, { 'iac.drover.dev/cancel': 'true' });
+      expect((await ended(second))?.status?.phase).toBe('cancelled');
+      await iac.delete('TerraformRun', first);
+      await poll(
+        () => iac.get('TerraformRun', first),
+        (now) => now === undefined,
+        PATIENCE_MS,
+      );
+      await untilWorkspace(workspace, ({ status }) => status?.lock === undefined);
+    },
+  );
 
   it('does not start if it is a restored copy [T1.3]', { timeout: 100_000 }, async () => {
     const workspace = await makeWorkspace();
@@ -265,7 +277,7 @@ describe('a run', () => {
   );
 
   it(
-    'gains nothing from a forged grant while the store\'s state is older than the last observed state [T9.5] [SEC15]',
+    "gains nothing from a forged grant while the store's state is older than the last observed state [T9.5] [SEC15]",
     { timeout: 200_000 },
     async () => {
       const workspace = await makeWorkspace();

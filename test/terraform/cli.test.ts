@@ -60,12 +60,12 @@ describe('drover tf', () => {
   it('plans, waits for an approval with code 5, and applies exactly what was approved', async () => {
     const planned = await tf('run', 'network', '--name', 'first', '--yes');
     expect(planned.code, planned.err).toBe(5);
-    expect(planned.err).toContain("the run needs user action: its plan needs approval");
+    expect(planned.err).toContain('the run needs user action: its plan needs approval');
     expect(planned.out).toContain('2 to create, 0 to change, 0 to destroy');
 
     const shown = await ends(0, 'describe', 'first');
     expect(shown).toContain('create  terraform_data.net["a b"]');
-    expect(shown).toContain("any user with the approve verb on the workspace");
+    expect(shown).toContain('any user with the approve verb on the workspace');
     const digest = await digestOf('first');
     expect(shown).toContain(digest);
     expect(shown).toContain(`tf approve first --digest ${digest.slice(0, 12)}`);
@@ -84,7 +84,7 @@ describe('drover tf', () => {
     expect(await ends(0, 'describe', 'first')).toContain('site = "north"');
   });
 
-  it('shows the engine\'s logs and the changes of a plan-only run', async () => {
+  it("shows the engine's logs and the changes of a plan-only run", async () => {
     const log = await ends(0, 'logs', 'first', '-f');
     expect(log).toContain('terraform_data.net["a b"]: Creation complete');
     expect(await ends(0, 'logs', 'first', '--operation', 'apply', '--raw')).toContain(
@@ -109,7 +109,7 @@ describe('drover tf', () => {
     await ends(0, 'watch', 'held');
   });
 
-  it('lets a user\'s own engine modify the state, and rolls the state back', async () => {
+  it("lets a user's own engine modify the state, and rolls the state back", async () => {
     const versions = await ends(0, 'state', 'versions', 'network');
     expect(versions).toMatch(/final/);
     const file = join(folder, 'pulled.tfstate');
@@ -170,7 +170,7 @@ describe('drover tf', () => {
           spec: { endpointUrl: `http://127.0.0.1:${port}/${name}` },
         });
       expect(await ends(0, 'test', 'good')).toContain('run task good responded');
-      expect(await ends(1, 'test', 'bad')).toContain("run task bad failed the test: NotAnswered");
+      expect(await ends(1, 'test', 'bad')).toContain('run task bad failed the test: NotAnswered');
       expect(asked).toEqual(expect.arrayContaining(['/good', '/bad']));
     } finally {
       service.close();

@@ -18,17 +18,20 @@ afterEach(() => rig.close());
 const inState = async (): Promise<string[]> => (await rig.stateResources()).map(({ name }) => name);
 
 describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
-  it.each(['GET state', 'POST begin'])('at %s: the operation has not begun and is revoked', async (request) => {
-    const apply = await rig.planned({ files: noting('first') });
-    const struck = rig.killAt(apply, request, 'before');
-    const pid = await apply.start();
-    await struck;
-    await gone(pid);
-    rig.heal();
-    expect(await apply.salvage()).toEqual({ kind: 'revoked' });
-    expect((await apply.record()).state).toBe('revoked');
-    expect(await rig.happened('created')).toEqual([]);
-  });
+  it.each(['GET state', 'POST begin'])(
+    'at %s: the operation has not begun and is revoked',
+    async (request) => {
+      const apply = await rig.planned({ files: noting('first') });
+      const struck = rig.killAt(apply, request, 'before');
+      const pid = await apply.start();
+      await struck;
+      await gone(pid);
+      rig.heal();
+      expect(await apply.salvage()).toEqual({ kind: 'revoked' });
+      expect((await apply.record()).state).toBe('revoked');
+      expect(await rig.happened('created')).toEqual([]);
+    },
+  );
 
   it('after the server accepts begin: the engine never started, so the apply has no effect [T8.7]', async () => {
     const apply = await rig.planned({ files: noting('first') });
@@ -95,20 +98,23 @@ describe('the runner of an apply is killed [T16.2] [T7.4]', () => {
     expect(await inState()).toEqual(['first', 'slow']);
   });
 
-  it.each(['POST state', 'PUT result'])('at %s: the result is recovered from the operation directory', async (request) => {
-    const apply = await rig.planned({ files: noting('first') });
-    const struck = rig.killAt(apply, request, 'before');
-    const pid = await apply.start();
-    await struck;
-    await gone(pid);
-    rig.heal();
-    // Salvage twice, as happens when the worker that does it crashes.
-    expect(await apply.salvage()).toMatchObject({ kind: 'over', record: { state: 'ended' } });
-    expect(await apply.salvage()).toMatchObject({ kind: 'over', record: { state: 'ended' } });
-    expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
-    expect(await inState()).toEqual(['first']);
-    expect(await rig.happened('created')).toEqual(['first']);
-  });
+  it.each(['POST state', 'PUT result'])(
+    'at %s: the result is recovered from the operation directory',
+    async (request) => {
+      const apply = await rig.planned({ files: noting('first') });
+      const struck = rig.killAt(apply, request, 'before');
+      const pid = await apply.start();
+      await struck;
+      await gone(pid);
+      rig.heal();
+      // Salvage twice, as happens when the worker that does it crashes.
+      expect(await apply.salvage()).toMatchObject({ kind: 'over', record: { state: 'ended' } });
+      expect(await apply.salvage()).toMatchObject({ kind: 'over', record: { state: 'ended' } });
+      expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
+      expect(await inState()).toEqual(['first']);
+      expect(await rig.happened('created')).toEqual(['first']);
+    },
+  );
 });
 
 it('a plan whose runner is killed after it began is reported as lost [T7.4]', async () => {

@@ -120,7 +120,7 @@ const secretVariable = (name: string, key: string): Partial<WorkspaceSpec> => ({
   variables: [{ key: 'password', valueFrom: { secretKeyRef: { name, key } } }],
 });
 
-describe('reading as the workspace\'s service account', () => {
+describe("reading as the workspace's service account", () => {
   it('reads values from Secrets and ConfigMaps, and marks those from Secrets as sensitive [T5.1] [T5.5]', async () => {
     const { answer, run } = await fetch({
       variables: [
@@ -155,7 +155,7 @@ describe('reading as the workspace\'s service account', () => {
       });
   });
 
-  it('uses the installation\'s default account if the workspace has none, and never exceeds its permissions [T5.1]', async () => {
+  it("uses the installation's default account if the workspace has none, and never exceeds its permissions [T5.1]", async () => {
     const secret = { ...secretVariable('login', 'password'), serviceAccountName: undefined };
     expect((await fetch(secret, { account: READER })).answer).toMatchObject({ kind: 'fetched' });
     const { answer } = await fetch(secret, { account: 'nobody', controllerIdentity: true });

@@ -360,7 +360,7 @@ describe('git', () => {
     }
   });
 
-  it('returns files unchanged, ignoring the repository\'s submodules, hooks, filters and attributes [T5.2]', async () => {
+  it("returns files unchanged, ignoring the repository's submodules, hooks, filters and attributes [T5.2]", async () => {
     await git.commit({
       '.gitattributes': '*.tf export-ignore filter=evil text eol=crlf\n',
       '.gitmodules': '[submodule "m"]\n\tpath = m\n\turl = https://git.example.test/other\n',

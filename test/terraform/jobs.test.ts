@@ -259,7 +259,7 @@ describe('a Job', () => {
 });
 
 describe('the token of a pod', () => {
-  it('grants access only to its own Job\'s operation, and other pods\' tokens do not [T2.3]', async () => {
+  it("grants access only to its own Job's operation, and other pods' tokens do not [T2.3]", async () => {
     const { kube, namespace } = bench;
     const run = await makeK8sRun('');
     const plan = `${run}-plan-1`;

@@ -250,14 +250,24 @@ describe('the CRDs reject, with a helpful message,', () => {
       run({ reconcile: true, targets: ['terraform_data.a'] }),
       /reconcile requires type plan_and_apply and no targets/,
     ],
-    ['a target that is a command-line option', 'TerraformRun', run({ targets: ['-destroy'] }), /spec\.targets\[0\]/],
+    [
+      'a target that is a command-line option',
+      'TerraformRun',
+      run({ targets: ['-destroy'] }),
+      /spec\.targets\[0\]/,
+    ],
     [
       '101 targets',
       'TerraformRun',
       run({ targets: Array.from({ length: 101 }, (_, i) => `terraform_data.a[${i}]`) }),
       /spec\.targets: Too many: 101: must have at most 100 items/,
     ],
-    ['a task URL with an unsupported scheme', 'RunTask', { endpointUrl: 'ftp://example.com' }, /spec\.endpointUrl/],
+    [
+      'a task URL with an unsupported scheme',
+      'RunTask',
+      { endpointUrl: 'ftp://example.com' },
+      /spec\.endpointUrl/,
+    ],
     [
       'an excessive maxRunSeconds',
       'RunTask',
@@ -291,7 +301,7 @@ describe('the CRDs reject, with a helpful message,', () => {
     expect(refused).toMatch(message);
   });
 
-  it('a change to a run\'s spec', async () => {
+  it("a change to a run's spec", async () => {
     const { metadata } = await create('TerraformRun', run());
     const key = {
       apiVersion: `${TERRAFORM_GROUP}/v1alpha1`,

@@ -88,13 +88,7 @@ const REFUSED = [
     'PlanFailed',
     /main\.tf:2: .*Reference to undeclared local value/,
   ],
-  [
-    'an unavailable provider',
-    { 'main.tf': 'resource "null_resource" "x" {}\n' },
-    {},
-    'InitFailed',
-    /init: /,
-  ],
+  ['an unavailable provider', { 'main.tf': 'resource "null_resource" "x" {}\n' }, {}, 'InitFailed', /init: /],
   [
     'a backend',
     { 'main.tf': 'terraform {\n  backend "http" {}\n}\n' },
@@ -233,10 +227,10 @@ async function hanging(command: string, how = 'trap "" INT; sleep 30 & wait; wai
   return { ...real, path };
 }
 
-describe('the engine\'s environment [T5.4]', () => {
+describe("the engine's environment [T5.4]", () => {
   const show = (names: string[]): string => names.map((name) => `echo '${name}='"$${name}"`).join('; ');
 
-  it('contains the workspace\'s variables and only the host variables that are passed through', async () => {
+  it("contains the workspace's variables and only the host variables that are passed through", async () => {
     const names = ['DROVER_CANARY', 'PASSED', 'OWN', 'TF_IN_AUTOMATION', 'TF_INPUT', 'HOME', 'NODE_OPTIONS'];
     const files = `resource "terraform_data" "x" {\n  provisioner "local-exec" {\n    command = "{ ${show(names).replaceAll('"', '\\"')}; } > '${rig.scratch}/env'"\n  }\n}\n`;
     const apply = await rig.planned({
@@ -252,7 +246,7 @@ describe('the engine\'s environment [T5.4]', () => {
     );
   });
 
-  it('has a temporary directory inside the operation\'s, with a path short enough for provider sockets', async () => {
+  it("has a temporary directory inside the operation's, with a path short enough for provider sockets", async () => {
     const files = `resource "terraform_data" "x" {\n  provisioner "local-exec" { command = "echo $TMPDIR > $TMPDIR/name" }\n}\n`;
     const apply = await rig.planned({ files });
     await apply.start();

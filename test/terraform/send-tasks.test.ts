@@ -185,7 +185,7 @@ async function callBack(body: Record<string, unknown>, attributes: object): Prom
 }
 
 describe('a request to a task', () => {
-  it('has all payload fields, and its exact bytes are signed with a key read as the task\'s service account [T10.2]', async () => {
+  it("has all payload fields, and its exact bytes are signed with a key read as the task's service account [T10.2]", async () => {
     run = await makeTaskRun({
       stages: ['post_plan'],
       hmacKeySecretRef: keyIn('hmac'),
@@ -517,7 +517,7 @@ describe('workflows', () => {
     expect(await results()).toMatchObject({ status: 'cancelled' });
   });
 
-  it('a notification is sent to every target, with each target\'s retry count [T11.1] [T11.3]', async () => {
+  it("a notification is sent to every target, with each target's retry count [T11.1] [T11.3]", async () => {
     const target: PinnedTarget = {
       name: 'ops',
       namespace: bench.namespace,

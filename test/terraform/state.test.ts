@@ -148,7 +148,7 @@ async function post(
   return { status: response.status, body: (await response.json()) as Record<string, unknown> };
 }
 
-describe('a user\'s own engine [T9.2]', () => {
+describe("a user's own engine [T9.2]", () => {
   it('plans, applies, edits and destroys against the server, which stores each state as a version', async () => {
     const { run } = await engineHere(DATA('big', '9007199254740993') + DATA('b', '1'));
     expect(await run('apply', '-auto-approve', '-no-color')).toMatchObject({
@@ -172,7 +172,7 @@ describe('a user\'s own engine [T9.2]', () => {
     expect((await server.store.slots.slot(workspace)).held).toBeUndefined();
   });
 
-  it('fails on a held lock and reports the holder, and force-unlock releases a user\'s lock but never a run\'s', async () => {
+  it("fails on a held lock and reports the holder, and force-unlock releases a user's lock but never a run's", async () => {
     const { run } = await engineHere(DATA('a', '1'));
     await good(person()('LOCK', '', { ID: 'mine', Who: 'me', Operation: 'thinking' }));
     const waited = await run('plan', '-no-color');

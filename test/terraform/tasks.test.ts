@@ -170,7 +170,7 @@ describe('a callback', () => {
     expect((await say(request, JSON.stringify(again), 'application/json')).status).toBe(200);
   });
 
-  it('gets 401 with an invalid token or another task\'s token, and 404 for an unknown result [T2.3] [T10.4]', async () => {
+  it("gets 401 with an invalid token or another task's token, and 404 for an unknown result [T2.3] [T10.4]", async () => {
     const body = jsonApi({ status: 'passed' });
     const other = await makeTaskRun([taskOf('scan', { stages: ['pre_plan'] })]);
     const mine = run;
@@ -353,7 +353,9 @@ describe('the task protocol of the workers and the bridge', () => {
     expect(ids.size).toBe(1);
     const [result] = await resultsOf('pre_plan');
     expect(result).toMatchObject({ name, status: 'unreachable' });
-    expect(result!.message).toMatch(/^platform\/scan did not acknowledge 5 requests .* it returned HTTP 500$/);
+    expect(result!.message).toMatch(
+      /^platform\/scan did not acknowledge 5 requests .* it returned HTTP 500$/,
+    );
   });
 
   it('does not call a task that is disabled, belongs to another stage, or is not yet due [T10.1] [T10.6]', async () => {

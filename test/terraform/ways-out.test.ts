@@ -112,17 +112,21 @@ describe('a recreated workspace', () => {
     },
   );
 
-  it('cannot adopt the former state until an apply in progress has ended [T9.6] [T16.3]', NIGHTLY, async () => {
-    const { workspace, text, run, finish, terminate } = await heldApply();
-    await removeByForce(workspace);
-    await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
-    expect((await tf('adopt', workspace)).err).toContain('the former state may still change');
-    await terminate();
-    await finish();
-    expect(await iac.ended(run)).toMatchObject({ reason: 'WorkspaceReplaced' });
-    expect(await tf('adopt', workspace)).toMatchObject({ code: 0 });
-    expect(await iac.ended(await iac.start(workspace))).toMatchObject({ phase: 'planned_and_finished' });
-  });
+  it(
+    'cannot adopt the former state until an apply in progress has ended [T9.6] [T16.3]',
+    NIGHTLY,
+    async () => {
+      const { workspace, text, run, finish, terminate } = await heldApply();
+      await removeByForce(workspace);
+      await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
+      expect((await tf('adopt', workspace)).err).toContain('the former state may still change');
+      await terminate();
+      await finish();
+      expect(await iac.ended(run)).toMatchObject({ reason: 'WorkspaceReplaced' });
+      expect(await tf('adopt', workspace)).toMatchObject({ code: 0 });
+      expect(await iac.ended(await iac.start(workspace))).toMatchObject({ phase: 'planned_and_finished' });
+    },
+  );
 });
 
 it(
@@ -205,19 +209,23 @@ it(
   },
 );
 
-it('after an apply with an unknown outcome, other runs wait until a user resolves the workspace [T8.8]', NIGHTLY, async () => {
-  const { workspace, run, finish } = await heldApply();
-  process.kill(await iac.pidOf(run, 'engine.json'), 'SIGKILL');
-  expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
-  await finish();
-  await iac.until(`${run}-reconcile`, ({ phase }) => phase === 'apply_pending');
-  await iac.annotate('TerraformRun', `${run}-reconcile`, { 'iac.drover.dev/cancel': 'true' });
-  await iac.ended(`${run}-reconcile`);
-  const next = await iac.start(workspace);
-  await iac.waitsFor(next, 'NeedsReconcile');
-  expect(await tf('resolve', workspace, '--reason', 'nothing was made')).toMatchObject({ code: 0 });
-  expect(await iac.ended(next)).toMatchObject({ phase: 'applied' });
-});
+it(
+  'after an apply with an unknown outcome, other runs wait until a user resolves the workspace [T8.8]',
+  NIGHTLY,
+  async () => {
+    const { workspace, run, finish } = await heldApply();
+    process.kill(await iac.pidOf(run, 'engine.json'), 'SIGKILL');
+    expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
+    await finish();
+    await iac.until(`${run}-reconcile`, ({ phase }) => phase === 'apply_pending');
+    await iac.annotate('TerraformRun', `${run}-reconcile`, { 'iac.drover.dev/cancel': 'true' });
+    await iac.ended(`${run}-reconcile`);
+    const next = await iac.start(workspace);
+    await iac.waitsFor(next, 'NeedsReconcile');
+    expect(await tf('resolve', workspace, '--reason', 'nothing was made')).toMatchObject({ code: 0 });
+    expect(await iac.ended(next)).toMatchObject({ phase: 'applied' });
+  },
+);
 
 it(
   'a failed mandatory task can be overridden only by a user other than the requester [T10.6]',

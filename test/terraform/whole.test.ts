@@ -185,7 +185,7 @@ it('an applied run triggers a run in the downstream workspace [T12.3] [T12.4]', 
   expect((await reaches(trigger?.targetRun ?? '', 'applied'))?.requester).toBe('drover:admin');
 });
 
-it('a run\'s status lists the targets that were notified of its completion [T11.1] [T4.2]', async () => {
+it("a run's status lists the targets that were notified of its completion [T11.1] [T4.2]", async () => {
   const recorder = await startRecorder();
   onTestFinished(() => recorder.close());
   const target = unique('ops');

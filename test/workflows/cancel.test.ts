@@ -50,7 +50,11 @@ describe.concurrent('cancel', () => {
         run.handle.signal('cancel', { reason: 'r', requestedBy: 'ann', via: 'Annotation' }),
       { via: 'Annotation', reason: 'r', requestedBy: 'ann' },
     ],
-    ['signal with an invalid argument', (run: ScriptedRun) => run.handle.signal('cancel', [1, null]), { via: 'Signal' }],
+    [
+      'signal with an invalid argument',
+      (run: ScriptedRun) => run.handle.signal('cancel', [1, null]),
+      { via: 'Signal' },
+    ],
     ['cancel request', (run: ScriptedRun) => run.handle.cancel(), { via: 'CancelRequest' }],
   ])(
     'by %s interrupts the running action, skips the rest and records the requester [S5.30]',
@@ -128,9 +132,7 @@ describe.concurrent('cancel', () => {
     expect(phasesOf(result.stages)).toEqual(['s=Failed(Failed:flaky=Failed/Cancelled)']);
   });
 
-  it('settles a timed-out action before the next stage starts [S3.26]', async ({
-    expect,
-  }) => {
+  it('settles a timed-out action before the next stage starts [S3.26]', async ({ expect }) => {
     const list = stages(
       { name: 'one', failurePolicy: 'Continue', workflows: [workflow(['stuck'])] },
       { name: 'two', workflows: [workflow(['later'])] },
@@ -254,7 +256,9 @@ describe.concurrent('cancel', () => {
     ]);
   });
 
-  it('of a reset run reaches the stage started before the reset and starts nothing new', async ({ expect }) => {
+  it('of a reset run reaches the stage started before the reset and starts nothing new', async ({
+    expect,
+  }) => {
     const run = await scripted.run({ stages: plan() }, endless);
     await until(run, 'start endless');
     const { client, workflowId } = run.handle;
@@ -353,7 +357,7 @@ describe('pause', () => {
     const summaries = (events ?? [])
       .filter((event) => event.timerStartedEventAttributes)
       .map((event) => Buffer.from(event.userMetadata?.summary?.data ?? []).toString());
-    expect(summaries.filter((summary) => summary.includes("waiting for a decision"))).toHaveLength(99);
+    expect(summaries.filter((summary) => summary.includes('waiting for a decision'))).toHaveLength(99);
     expect(Math.max(...run.recording.mirrors.map((update) => update.paused?.reminder ?? 0))).toBe(100);
   });
 });
@@ -368,7 +372,9 @@ describe('rollback', () => {
       { name: 'two', workflows: [workflow([action('c', { type: 'Job' }), 'plain', 'bad'])] },
     );
 
-  it('undoes actions in reverse order, ends as Failed and lists those that were not undone [S4.13]', async ({ expect }) => {
+  it('undoes actions in reverse order, ends as Failed and lists those that were not undone [S4.13]', async ({
+    expect,
+  }) => {
     const run = await scripted.run(
       { onFailure: 'Rollback', stages: list() },
       { bad: { phase: 'Failed', effect: 'None' } },

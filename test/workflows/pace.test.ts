@@ -28,9 +28,7 @@ describe.concurrent('a run', () => {
     expect(toldBy(run)).toContain(1);
   });
 
-  it('slows down to the pace in the bridge\'s response, including in later stages', async ({
-    expect,
-  }) => {
+  it("slows down to the pace in the bridge's response, including in later stages", async ({ expect }) => {
     const run = await scripted.run({ stages: slowly });
     run.recording.pace = { beginMs: NEVER_MS, intervalMs: NEVER_MS };
     const { phase } = await run.result();
@@ -39,7 +37,9 @@ describe.concurrent('a run', () => {
     expect(toldBy(run)).not.toContain(1);
   });
 
-  it('delays its first report as the start input specifies, and reports every stage when it finishes', async ({ expect }) => {
+  it('delays its first report as the start input specifies, and reports every stage when it finishes', async ({
+    expect,
+  }) => {
     const run = await scripted.run({
       stages: slowly,
       mirror: { debounceMs: 50, intervalMs: 100, pace: { beginMs: NEVER_MS, intervalMs: 0 } },

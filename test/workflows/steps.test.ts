@@ -166,14 +166,14 @@ describe('an approval', () => {
   it('waits for a quorum of distinct approvers, excluding the requester', async () => {
     const run = await start({ quorum: 2 });
     await answer(run, 'alice');
-    await shows(run, "alice requested this execution and cannot approve it");
+    await shows(run, 'alice requested this execution and cannot approve it');
     await answer(run, 'mallory', { groups: ['dev'] });
     await shows(run, 'mallory is not among the approvers');
     await answer(run, 'bob', { comment: 'fine', id: 'once' });
     await shows(run, 'waiting for approval (1/2)');
     await answer(run, 'bob', { id: 'once' });
     await answer(run, 'bob');
-    await shows(run, "bob has already answered");
+    await shows(run, 'bob has already answered');
     expect(run.recording.events).not.toContain('start b');
     await answer(run, 'carol', { groups: ['ops'] });
     expect(await ended(run)).toMatchObject({
@@ -319,7 +319,7 @@ describe('a nested plan', () => {
     expect(phasesOf(result.stages)).toEqual(['one=Failed(Failed:sub=Failed/Cancelled,b=Skipped/Cancelled)']);
     expect(result.stages[0]?.workflowExecutions?.[0]?.actionStatuses?.[0]).toMatchObject({
       effect: 'Done',
-      message: "cancelled while running; was cancelled",
+      message: 'cancelled while running; was cancelled',
     });
     expect(run.recording.events.filter((event) => event === 'look sub stop')).toHaveLength(3);
   });
@@ -433,7 +433,7 @@ describe('a nested plan', () => {
     expect((await run.result()).phase).toBe('Cancelled');
   });
 
-  it('is undone in order, appears in status meanwhile and is not limited by the action\'s shorter timeout', async () => {
+  it("is undone in order, appears in status meanwhile and is not limited by the action's shorter timeout", async () => {
     const list = one('a', nested({ step: { kind: 'plan', timeoutMs: 500 } }), action('z', { type: 'Job' }));
     const run = await reverted(list, { 'look undo sub': looks([waits('Running'), succeeded], [cut]) });
     await shows(run, 'child is Running');

@@ -32,11 +32,14 @@ it.each([
   ['Done', 'None', 'Done'],
   ['Done', 'Unknown', 'Done'],
   ['None', 'Unknown', 'Unknown'],
-] as const)('combines an earlier effect %s and a failure with effect %s into %s', (before, effect, expected) => {
-  const status: EffectStatus = { phase: 'Running', ...(before !== undefined && { effect: before }) };
-  writeOutcome(status, { phase: 'Failed', reason: 'Broken', effect, ...counts });
-  expect(status.effect).toBe(expected);
-});
+] as const)(
+  'combines an earlier effect %s and a failure with effect %s into %s',
+  (before, effect, expected) => {
+    const status: EffectStatus = { phase: 'Running', ...(before !== undefined && { effect: before }) };
+    writeOutcome(status, { phase: 'Failed', reason: 'Broken', effect, ...counts });
+    expect(status.effect).toBe(expected);
+  },
+);
 
 it('takes the strongest of several effects', () => {
   expect(strongest([])).toBe('None');

@@ -111,7 +111,10 @@ export async function yieldsToOriginal(life: Life, { hub }: Observation): Promis
     return true;
   }
   if (state.fence > 0 && hub.leaseRenewedAt !== undefined && hub.leaseRenewedAt !== state.leaseRenewedAt)
-    throw new EpochOver('OriginalControllerRan', `Ramen's hub operator was running until ${hub.leaseRenewedAt}`);
+    throw new EpochOver(
+      'OriginalControllerRan',
+      `Ramen's hub operator was running until ${hub.leaseRenewedAt}`,
+    );
   state.leaseRenewedAt = hub.leaseRenewedAt;
   return false;
 }

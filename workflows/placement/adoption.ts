@@ -286,12 +286,17 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
           return stop('1/0', `no S3 store responds: ${store.message}`, 'StoreUnknown');
         case 'None':
           if (wasDeployed)
-            return stop('1/0', 'the application was deployed, but the S3 stores have no record of it', 'StoreUnknown');
+            return stop(
+              '1/0',
+              'the application was deployed, but the S3 stores have no record of it',
+              'StoreUnknown',
+            );
           return dst === undefined || silent.includes(dst)
             ? stop('1/0', `${silent.join(', ')} does not respond`, 'ClusterUnreachable')
             : go('1/0', undefined);
         case 'Found': {
-          if (!isSameAction) return allow('1/0', 'the action in the spec differs from the last action performed');
+          if (!isSameAction)
+            return allow('1/0', 'the action in the spec differs from the last action performed');
           const isHere = store.cluster === dst && dst !== undefined && !silent.includes(dst);
           return isHere ? go('1/0', dst) : allow('1/0', `the S3 stores record a primary on ${store.cluster}`);
         }
@@ -309,7 +314,8 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
       if (store === undefined) return { kind: 'store' };
       const synced = found(obs, dst)?.vrg.lastGroupSyncTime ?? '';
       const isElsewhere = store.kind === 'Found' && store.cluster !== dst && store.at > synced;
-      if (store.kind === 'Unknown') return stop('1/1', `no S3 store responds: ${store.message}`, 'StoreUnknown');
+      if (store.kind === 'Unknown')
+        return stop('1/1', `no S3 store responds: ${store.message}`, 'StoreUnknown');
       return isElsewhere
         ? stop('1/1', `the S3 stores record a newer primary on ${store.cluster}`)
         : go('1/1', dst);

@@ -211,7 +211,9 @@ export const GATES = {
             cluster: context.plan.record.home,
             needsStore: true,
             seen:
-              context.store?.kind === 'Unknown' ? context.store.message : 'neither the view nor an S3 store has reported it',
+              context.store?.kind === 'Unknown'
+                ? context.store.message
+                : 'neither the view nor an S3 store has reported it',
           },
   },
   stillFenced: {

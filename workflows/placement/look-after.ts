@@ -51,7 +51,8 @@ export async function look(life: Life): Promise<boolean> {
   if (obs.hub.drpc === undefined) {
     // The object was force-deleted. An idle placement is cleaned up when the bridge sends `retire`. During a plan, both
     // VRGs are left as they are.
-    if (state.running !== undefined) throw new EpochOver('ObjectGone', 'the DRPlacementControl no longer exists');
+    if (state.running !== undefined)
+      throw new EpochOver('ObjectGone', 'the DRPlacementControl no longer exists');
     await effects.wait(undefined);
   } else if (isOverwritten(life, obs)) giveWay(life);
   else if (isPutBack(life, obs)) life.mustAdopt = true;
@@ -106,7 +107,8 @@ async function observe(life: Life): Promise<Observation> {
     }),
   };
   const name = running === undefined ? undefined : stepNameOf(running);
-  const summary = running === undefined || name === undefined ? 'observe' : `observe: ${summaryOf(name, running)}`;
+  const summary =
+    running === undefined || name === undefined ? 'observe' : `observe: ${summaryOf(name, running)}`;
   const obs = await effects.observe(task, summary);
   learn(life, obs);
   life.pace = task.pace;

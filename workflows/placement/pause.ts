@@ -26,7 +26,13 @@ export function showPaused(life: Life): void {
   };
   if (reason === undefined) delete state.stuck;
   else {
-    const waiting = { reason, awaited: 'an administrator intervenes', seen: message, bound: 'none' as const, since };
+    const waiting = {
+      reason,
+      awaited: 'an administrator intervenes',
+      seen: message,
+      bound: 'none' as const,
+      since,
+    };
     noteWait(life, { ...waiting, step: 'pause', plan: state.plan, isFinal: true }, 0);
   }
   show(life);

@@ -138,7 +138,12 @@ export function isDecisionGone({ obs }: Life, plan: RunningPlan): boolean {
 }
 
 async function supersede(life: Life, running: RunningPlan): Promise<void> {
-  tell(life, 'Normal', 'DRPCRequestSuperseded', `plan ${running.record.plan} was superseded by a newer request`);
+  tell(
+    life,
+    'Normal',
+    'DRPCRequestSuperseded',
+    `plan ${running.record.plan} was superseded by a newer request`,
+  );
   keep(life, running, 'Dropped');
   await letGoOfClaims(life, running);
 }
@@ -212,7 +217,11 @@ export async function drop(life: Life): Promise<boolean> {
       dryRun: false,
       action: running.record.before.lastAction ?? ('' as const),
     };
-    const result = await write(life, { kind: 'vrg', cluster: home, want }, `clear prepareForFinalSync on ${home}`);
+    const result = await write(
+      life,
+      { kind: 'vrg', cluster: home, want },
+      `clear prepareForFinalSync on ${home}`,
+    );
     if (result.kind !== 'done') return false;
   }
   keep(life, running, 'Dropped');
@@ -276,7 +285,12 @@ export async function turn(life: Life, wish: Wish): Promise<void> {
   state.settled = wish;
   state.handled = Math.max(state.handled, wish.generation);
   delete life.request;
-  tell(life, 'Normal', 'DRPCTurned', `plan ${running.record.plan} is returning to ${home}, which is demoted to Secondary first`);
+  tell(
+    life,
+    'Normal',
+    'DRPCTurned',
+    `plan ${running.record.plan} is returning to ${home}, which is demoted to Secondary first`,
+  );
   const name = stepNameOf(running);
   // R3 is read back first, because the decision must be gone before the volumes can be demoted.
   if (name === 'R3' && running.part === 'proof') state.running = turned;
@@ -297,12 +311,7 @@ export async function goBack(life: Life): Promise<void> {
   const back: RunningPlan = { ...running, isBack: true };
   state.running =
     stepNameOf(running) === 'F9' ? atStep(back, indexOf(running.sequence, 'F8'), effects.now()) : back;
-  tell(
-    life,
-    'Normal',
-    'DRPCTurned',
-    `plan ${running.record.plan} is returning from ${target} to ${home}`,
-  );
+  tell(life, 'Normal', 'DRPCTurned', `plan ${running.record.plan} is returning from ${target} to ${home}`);
   if (state.written[home]?.replicationState !== 'secondary') return;
   const want = {
     replicationState: 'primary' as const,

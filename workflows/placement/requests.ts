@@ -216,9 +216,14 @@ function relocateGate({ obs }: RequestContext, home: string, target: string): Ga
     seen,
   });
   if (here.kind === 'Unknown' || !here.fresh)
-    return refuse('ClusterUnreachable', home, `${seenOf(here)}: use Failover to leave an unreachable cluster`);
+    return refuse(
+      'ClusterUnreachable',
+      home,
+      `${seenOf(here)}: use Failover to leave an unreachable cluster`,
+    );
   if (there.kind === 'Unknown') return refuse('ClusterUnreachable', target, seenOf(there));
-  if (isPrimary(here) && isPrimary(there)) return refuse('TwoPrimaries', target, 'both VolumeReplicationGroups are primary');
+  if (isPrimary(here) && isPrimary(there))
+    return refuse('TwoPrimaries', target, 'both VolumeReplicationGroups are primary');
   const work = workOf(obs, target);
   if (work?.deleting === true) return refuse('WorkConflict', target, whyHeld(work));
   if (!isSecondaryProven(there)) return refuse('TargetNotSecondary', target, seenOf(there));

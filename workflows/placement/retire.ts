@@ -9,7 +9,7 @@ import { heed } from './words.js';
 export const DELETE_STEPS = {
   X1: {
     title: 'delete the secondary VRG',
-    words: 'the secondary\'s ManifestWork returns 404, and a fresh read of its view is Absent (P12.2)',
+    words: "the secondary's ManifestWork returns 404, and a fresh read of its view is Absent (P12.2)",
   },
   X2: {
     title: 'delete the primary VRG',
@@ -17,7 +17,8 @@ export const DELETE_STEPS = {
   },
   X3: {
     title: 'clean up',
-    words: "the views, namespace ManifestWorks, claims, and the Placement's finalizer and annotations are removed",
+    words:
+      "the views, namespace ManifestWorks, claims, and the Placement's finalizer and annotations are removed",
   },
 } as const;
 

@@ -52,7 +52,8 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
     todo: 'check ManifestWork {work} in namespace {cluster} on the hub, and the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry -n {namespace}` retries the step',
   },
   WorkConflict: {
-    means: 'a foreign finalizer, a user or another controller is blocking or changing an object that Drover wrote',
+    means:
+      'a foreign finalizer, a user or another controller is blocking or changing an object that Drover wrote',
     todo: 'find and stop whatever modifies the ManifestWork or PlacementDecision of {name} or blocks it with a finalizer; Drover rewrites it once a minute',
   },
   TargetNotSecondary: {
@@ -64,7 +65,7 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
     todo: 'set `clusterFence: Fenced` (or `ManuallyFenced`, if you are sure that the cluster is down) in DRCluster {cluster}',
   },
   MaintenanceModePending: {
-    means: 'the target\'s storage is not ready for a failover',
+    means: "the target's storage is not ready for a failover",
     todo: 'check the MaintenanceModes on {cluster}; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues without them',
   },
   StorageIdentifiersUnknown: {

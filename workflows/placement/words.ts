@@ -63,7 +63,9 @@ export function refusalOf(state: PlacementState, said: Resolve, isDeleting: bool
 async function storeRefusal({ effects }: Life, said: Resolve): Promise<string | undefined> {
   if (said.verb !== 'skip' || said.step !== 'D2') return undefined;
   const store = await effects.store('query the S3 stores');
-  return store.kind === 'None' ? undefined : 'D2 can be skipped only if the S3 stores hold no data for this application';
+  return store.kind === 'None'
+    ? undefined
+    : 'D2 can be skipped only if the S3 stores hold no data for this application';
 }
 
 function isCleaningUp({ running }: PlacementState, cluster: string): boolean {
@@ -94,7 +96,8 @@ async function abandon(life: Life, what: string): Promise<void> {
   const { state, effects } = life;
   const { running } = state;
   if (what === 'plan') {
-    if (running !== undefined) await giveUp(life, `plan ${running.record.plan} was abandoned in its current state`);
+    if (running !== undefined)
+      await giveUp(life, `plan ${running.record.plan} was abandoned in its current state`);
     return;
   }
   if (effects.retiring() !== undefined && !state.abandoned.includes(what)) state.abandoned.push(what);

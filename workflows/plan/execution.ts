@@ -44,8 +44,7 @@ async function carryOut(context: RunContext, startTime: string): Promise<Verdict
     return {
       phase: 'Failed',
       reason: 'StartDeadlineExceeded',
-      message:
-        `the run would have started at ${startTime}, after its deadline ${input.startDeadline}, so nothing was done; create a new execution to run the plan now`,
+      message: `the run would have started at ${startTime}, after its deadline ${input.startDeadline}, so nothing was done; create a new execution to run the plan now`,
     };
   }
   if (input.run.operation === 'Revert') return revert(context);

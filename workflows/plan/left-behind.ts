@@ -27,7 +27,10 @@ export function settleLeft(
   { cluster, run, runId, bounds }: { cluster: string; run?: RunIdentity; runId?: string; bounds: RunBounds },
 ): Promise<Settled[]> {
   return CancellationScope.nonCancellable(async () => {
-    const bridge = bridgeActivities<BridgeActivities>({ cluster }, 'find the terminated stage\'s unfinished work');
+    const bridge = bridgeActivities<BridgeActivities>(
+      { cluster },
+      "find the terminated stage's unfinished work",
+    );
     const { actions, plans } = await bridge.unfinished({
       workflowId,
       ...(run !== undefined && { run }),
@@ -35,7 +38,7 @@ export function settleLeft(
     });
     if (actions.length + plans.length === 0) return [];
     await sleep(bounds.lastAttemptMs ?? LAST_ATTEMPT_MS, {
-      summary: 'waiting for the terminated stage\'s attempts to end',
+      summary: "waiting for the terminated stage's attempts to end",
     });
     const settled = await Promise.all([
       ...actions.map(async (task) => settledOf(task, await settle(task, bounds))),

@@ -151,8 +151,6 @@ function explain(
 ): NestedOutcome {
   if (stop === undefined || outcome.phase !== 'Failed') return outcome;
   const why =
-    stop === 'Cancelled'
-      ? 'cancelled while running'
-      : `timed out after ${formatDuration(timeoutMs ?? 0)}`;
+    stop === 'Cancelled' ? 'cancelled while running' : `timed out after ${formatDuration(timeoutMs ?? 0)}`;
   return { ...outcome, reason: stop, message: `${why}; ${outcome.message}` };
 }

@@ -60,7 +60,7 @@ it('skips a workflow and its pending actions', () => {
   expect(status.actionStatuses?.map(({ phase }) => phase)).toEqual(['Succeeded', 'Skipped']);
 });
 
-it('keeps an action\'s existing outputs if the outcome has none', () => {
+it("keeps an action's existing outputs if the outcome has none", () => {
   const status = {
     name: 'a',
     phase: 'Running',
@@ -80,7 +80,7 @@ it('keeps an action\'s existing outputs if the outcome has none', () => {
   expect(status.outputs).toEqual(outputs);
 });
 
-it.each(['Cancelled', 'FailFast', 'StageFailed'])('does not count %s as the item\'s own failure', (reason) => {
+it.each(['Cancelled', 'FailFast', 'StageFailed'])("does not count %s as the item's own failure", (reason) => {
   expect(failedItself({ phase: 'Failed', reason })).toBe(false);
 });
 

@@ -13,7 +13,11 @@ export function judge(
   stops: (index: number) => boolean,
 ): Verdict {
   if (cancelRequested && stages.some(isCut)) {
-    return { phase: 'Cancelled', reason: 'Cancelled', message: 'cancelled; completed actions can be reverted' };
+    return {
+      phase: 'Cancelled',
+      reason: 'Cancelled',
+      message: 'cancelled; completed actions can be reverted',
+    };
   }
   // Prefer reporting the stage that stopped the plan over one that was allowed to fail.
   const failed =

@@ -27,7 +27,7 @@ describe('the next drift check', () => {
     expect(new Set(found).size).toBeGreaterThan(40);
   });
 
-  it('uses the window\'s time zone, including on daylight saving changes [T13.1]', () => {
+  it("uses the window's time zone, including on daylight saving changes [T13.1]", () => {
     const zoned = { ...schedule, startTime: '07:00', endTime: '07:30', timeZone: 'Europe/Berlin' };
     const summer = nextDriftCheck(zoned, { now: at('2026-07-01T00:00:00Z'), last: 0, uid: 'u' });
     expect(summer).toBeGreaterThanOrEqual(at('2026-07-01T05:00:00Z'));

@@ -127,8 +127,7 @@ function silenceOf(
   if (end !== undefined || Date.now() - last < limitMs) return undefined;
   return {
     reason: 'HostSilent',
-    message:
-      `host "${host ?? from}" has sent no heartbeat for ${operation} since ${new Date(last).toISOString()}. The engine may still be running, and the run resumes when the host is back. If the host is permanently gone, release the run`,
+    message: `host "${host ?? from}" has sent no heartbeat for ${operation} since ${new Date(last).toISOString()}. The engine may still be running, and the run resumes when the host is back. If the host is permanently gone, release the run`,
   };
 }
 

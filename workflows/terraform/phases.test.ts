@@ -41,7 +41,7 @@ describe('phases and stages', () => {
     expect(at('planning').phase).toBe('running');
   });
 
-  it('go back only to prepare an apply\'s directory or to plan again [T4.1]', () => {
+  it("go back only to prepare an apply's directory or to plan again [T4.1]", () => {
     expect(walk('pre_apply_run_tasks', 'fetching', 'init', 'restoring_plan', 'applying').at(-1)?.stage).toBe(
       'applying',
     );
@@ -59,7 +59,7 @@ describe('phases and stages', () => {
     expect(endAt(at('post_plan_run_tasks'), { phase: 'success' }).stage).toBe('completed');
   });
 
-  it('report a plan\'s fetching step as init', () => {
+  it("report a plan's fetching step as init", () => {
     expect(stageOfStep('plan', 'fetching')).toBe('init');
     expect(stageOfStep('apply', 'fetching')).toBe('fetching');
   });

@@ -92,7 +92,10 @@ const mayRecover = ({ type, isReconcile }: QueuedRun): boolean => isReconcile ||
 function holdOf({ locked, blocked }: Hold): Waiting | undefined {
   if (locked !== undefined) {
     const why = locked.reason === '' ? '' : `: ${locked.reason}`;
-    return { reason: 'Locked', message: `the workspace is locked${why}; the run continues when it is unlocked` };
+    return {
+      reason: 'Locked',
+      message: `the workspace is locked${why}; the run continues when it is unlocked`,
+    };
   }
   return blocked;
 }

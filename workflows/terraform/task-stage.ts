@@ -33,7 +33,9 @@ export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]
   });
   try {
     await Promise.all(
-      tasks.map(({ name }) => outwardActivities(input, `call ${name}`).tfSendTask({ run, stage, task: name })),
+      tasks.map(({ name }) =>
+        outwardActivities(input, `call ${name}`).tfSendTask({ run, stage, task: name }),
+      ),
     );
     return await awaitTasks(input, {
       looks: () => looks,

@@ -68,7 +68,7 @@ async function settle(workspace: Workspace, input: TfSettleInput, hasBegun: bool
       : {
           phase: 'failed' as const,
           reason: input.closed.how === 'lost' ? 'RunLost' : 'RunTerminated',
-          message: 'the run\'s workflow ended while it was queued; nothing was done',
+          message: "the run's workflow ended while it was queued; nothing was done",
         };
     const { namespace } = entity.identity;
     await bridge.tfEndRun(entity.say({ run: { namespace, name, uid: run }, ...result }));

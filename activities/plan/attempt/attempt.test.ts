@@ -240,7 +240,11 @@ describe('attempt counting', () => {
       { attempt: 4, heartbeatDetails: { failures: 2, round: 1, clearTo: 1 } },
       1,
     ],
-    ['abandoned during a shutdown', { attempt: 3, heartbeatDetails: { failures: 1, round: 1, clearTo: 1 } }, 1],
+    [
+      'abandoned during a shutdown',
+      { attempt: 3, heartbeatDetails: { failures: 1, round: 1, clearTo: 1 } },
+      1,
+    ],
   ])('a refusal keeps the round of an attempt that was %s [SEC12] [S3.8]', async (_, info, round) => {
     const { environment, beats } = attemptOn(info);
     const attempt = environment.run(
@@ -287,7 +291,7 @@ describe('attempt counting', () => {
     expect(outcome).toMatchObject({ message: 'round 1', effect: 'Unknown', retryCount: 1 });
   });
 
-  it('passes a handler\'s memo to the next attempt of the same round only', async () => {
+  it("passes a handler's memo to the next attempt of the same round only", async () => {
     const seen: unknown[] = [];
     await series(
       taskOf(),
@@ -300,7 +304,7 @@ describe('attempt counting', () => {
     expect(seen).toEqual([undefined, { call: 1 }, undefined, undefined]);
   });
 
-  it('follows the retry policy\'s backoff regardless of lost attempts', async () => {
+  it("follows the retry policy's backoff regardless of lost attempts", async () => {
     for (const [attempt, failures, delay] of [
       [1, 0, 5000],
       [2, 1, 10_000],
@@ -349,7 +353,7 @@ describe('totalTimeout', () => {
     expect(outcome).toMatchObject({
       phase: 'Failed',
       reason: 'TotalTimeout',
-      message: "totalTimeout 10s expired after 1 attempt (last: answered 503)",
+      message: 'totalTimeout 10s expired after 1 attempt (last: answered 503)',
     });
   });
 
@@ -416,7 +420,7 @@ describe('interruptions', () => {
     expect(await running).toEqual({
       phase: 'Failed',
       reason: 'Cancelled',
-      message: "cancelled while running: x waits",
+      message: 'cancelled while running: x waits',
       outputs,
       effect: 'Unknown',
       round: 0,
@@ -483,7 +487,7 @@ describe('interruptions', () => {
     const remains = (): AttemptResult => ({
       kind: 'interrupted',
       effect: 'Unknown',
-      message: "Job shop/j did not finish within 2s",
+      message: 'Job shop/j did not finish within 2s',
       unsettled: true,
       isFinal: true,
     });
@@ -491,7 +495,7 @@ describe('interruptions', () => {
     const ended = expect(running).rejects.toMatchObject({
       type: 'TimeoutUnsettled',
       nonRetryable: true,
-      message: "Job shop/j did not finish within 2s",
+      message: 'Job shop/j did not finish within 2s',
     });
     await vi.advanceTimersByTimeAsync(2000);
     await ended;
@@ -589,7 +593,7 @@ describe('actions that end without taking effect', () => {
     expect(run).not.toHaveBeenCalled();
   });
 
-  it('fails without a service account unless the controller\'s identity is allowed [S1.5]', async () => {
+  it("fails without a service account unless the controller's identity is allowed [S1.5]", async () => {
     const run = vi.fn();
     expect(await once(taskOf(), handlerOf(run), { controllerIdentity: false })).toMatchObject({
       reason: 'NoServiceAccount',
@@ -609,7 +613,7 @@ describe('actions that end without taking effect', () => {
     },
   );
 
-  it('impersonates the service account in the plan\'s namespace [S1.5]', async () => {
+  it("impersonates the service account in the plan's namespace [S1.5]", async () => {
     const task = taskOf();
     impersonated.length = 0;
     await once(
@@ -717,7 +721,7 @@ describe('undo, settle and capture', () => {
     expect(await settled()).toMatchObject({ effect: 'None', message: 'nothing' });
   });
 
-  it('waits for pods without a retry limit, but gives up if the Job\'s state cannot be determined', async () => {
+  it("waits for pods without a retry limit, but gives up if the Job's state cannot be determined", async () => {
     const handler = handlerOf(() => retry());
     const settled = (memo: Record<string, number>): Promise<ActionOutcome> =>
       attemptOn({ attempt: 900, heartbeatDetails: { failures: 0, round: 0, memo } }).environment.run(

@@ -12,7 +12,7 @@ const run = (serviceAccountName: string | undefined, namespace = 'shop'): RunIde
     ...(serviceAccountName !== undefined && { serviceAccountName }),
   }) as RunIdentity;
 
-it('impersonates the service account in the plan\'s namespace', () => {
+it("impersonates the service account in the plan's namespace", () => {
   expect(actAs(run('acts'), home, true)).toMatchObject({
     ok: true,
     kube: { user: 'system:serviceaccount:shop:acts' },
@@ -20,7 +20,7 @@ it('impersonates the service account in the plan\'s namespace', () => {
 });
 
 it.each(['', ' ', '\t', 'a b', 'a:b', 'a:b:c', 'a/b', 'a\nb', 'a\r\nImpersonate-Group: x', 'Ä', 'A'])(
-  'never falls back to the controller\'s identity for the account name %j [SEC1]',
+  "never falls back to the controller's identity for the account name %j [SEC1]",
   (name) => {
     expect(actAs(run(name), home, true)).toMatchObject({ ok: false });
     expect(actAs(run(name), home, false)).toMatchObject({ ok: false });

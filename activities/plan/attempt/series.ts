@@ -217,9 +217,7 @@ function tellWait({ progress, retry, notes, task }: State, message: string, dela
   const next = new Date(Date.now() + delay).toISOString();
   notes.send({
     at: task.at,
-    message: cutMessage(
-      `attempt ${failures} of ${retry.limit + 1} failed, retrying at ${next}: ${message}`,
-    ),
+    message: cutMessage(`attempt ${failures} of ${retry.limit + 1} failed, retrying at ${next}: ${message}`),
     retryCount: failures,
   });
 }

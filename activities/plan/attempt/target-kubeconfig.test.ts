@@ -66,7 +66,11 @@ describe('a user-supplied kubeconfig', () => {
     ['user', { token: undefined }, /has no credentials/],
     ['user', { 'client-certificate-data': pem }, /must be set together/],
     ['user', { 'client-key-data': 'AAAA' }, /client-key-data is not a base64-encoded PEM block/],
-    ['cluster', { 'certificate-authority': '/ca' }, /certificate-authority is not allowed: it refers to a file/],
+    [
+      'cluster',
+      { 'certificate-authority': '/ca' },
+      /certificate-authority is not allowed: it refers to a file/,
+    ],
     ['cluster', { 'insecure-skip-tls-verify': true }, /insecure-skip-tls-verify is not allowed/],
     ['cluster', { 'proxy-url': 'http://proxy' }, /cluster "site-b": proxy-url is not allowed/],
     ['cluster', { surprise: 1 }, /surprise is not allowed; allowed fields are server/],

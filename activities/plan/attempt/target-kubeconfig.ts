@@ -25,7 +25,7 @@ const CLUSTER_FIELDS = new Set([
   'extensions',
 ]);
 const USER_FIELDS = new Set(['token', 'client-certificate-data', 'client-key-data', 'extensions']);
-const FILE = 'refers to a file on the worker\'s machine; embed the content in the kubeconfig';
+const FILE = "refers to a file on the worker's machine; embed the content in the kubeconfig";
 const IMPERSONATION = 'impersonates another user; give that account its own credentials';
 const REFUSED: Record<string, string> = {
   'certificate-authority': `${FILE}, as certificate-authority-data`,
@@ -97,7 +97,9 @@ export function readTargetKubeconfig(text: string): TargetKubeconfig {
     return bad(`user ${quote(context.user)}: token is not a bearer token`);
   }
   if ((cert === undefined) !== (key === undefined)) {
-    return bad(`user ${quote(context.user)}: client-certificate-data and client-key-data must be set together`);
+    return bad(
+      `user ${quote(context.user)}: client-certificate-data and client-key-data must be set together`,
+    );
   }
   if (token === undefined && cert === undefined) {
     return bad(`user ${quote(context.user)} has no credentials; give it a token or a client certificate`);
@@ -157,8 +159,7 @@ function readServer(value: unknown): URL | string {
   } catch {
     return `${quote(value)} is not a URL`;
   }
-  if (url.protocol !== 'https:')
-    return `${quote(value)} is not https: the credentials could be intercepted`;
+  if (url.protocol !== 'https:') return `${quote(value)} is not https: the credentials could be intercepted`;
   if (url.username !== '' || url.password !== '') return 'contains a user name or password; use a token';
   if (url.search !== '' || url.hash !== '') return `${quote(value)} has a query or a fragment`;
   return url;

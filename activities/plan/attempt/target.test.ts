@@ -63,13 +63,13 @@ describe('targets', () => {
   it('report a missing Secret or key', async () => {
     expect(await open(home(), {}, { name: 'site-c' })).toMatchObject({
       reason: 'SecretNotFound',
-      message: "Secret plans/site-c, referenced by target.kubeconfigSecretRef, does not exist; create it",
+      message: 'Secret plans/site-c, referenced by target.kubeconfigSecretRef, does not exist; create it',
     });
     const ref = { name: 'site-b', key: 'other' };
     expect(await open(home(), {}, ref)).toMatchObject({
       reason: 'SecretNotFound',
       message:
-        "Secret plans/site-b has no key \"other\", referenced by target.kubeconfigSecretRef; it has kubeconfig",
+        'Secret plans/site-b has no key "other", referenced by target.kubeconfigSecretRef; it has kubeconfig',
     });
   });
 
@@ -91,7 +91,7 @@ describe('targets', () => {
     });
   });
 
-  it('send requests within the action\'s trace', async () => {
+  it("send requests within the action's trace", async () => {
     const asked: string[] = [];
     const targets = createTargets(createEgressPolicy({ allowLoopback: true }), ({ method, server }, send) => {
       asked.push(`${method} ${server}`);

@@ -170,7 +170,7 @@ async function find(
 ): ReturnType<PriorStore['find']> {
   const key = keyOf(owner, ref.name);
   const base = earlierName(owner);
-  if (ref.name !== base && !ref.name.startsWith(`${base}-`)) return missing(key, "belongs to another action");
+  if (ref.name !== base && !ref.name.startsWith(`${base}-`)) return missing(key, 'belongs to another action');
   const found = await read(vault, owner, ref.name);
   if (found === undefined) return missing(key, 'is gone');
   if (!isOwnedBy(found, owner)) return missing(key, 'belongs to something else');

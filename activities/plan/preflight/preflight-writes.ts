@@ -96,7 +96,8 @@ async function tryWrite(
     const maker = foresight.made.find(
       (one) => isSameKey(one.key, key) || (one.key.kind === 'Namespace' && one.key.name === key.namespace),
     );
-    if (maker !== undefined) return [untried(`${describeKey(key)} depends on an object that ${maker.by} creates earlier`)];
+    if (maker !== undefined)
+      return [untried(`${describeKey(key)} depends on an object that ${maker.by} creates earlier`)];
   }
   if (reason === 'AlreadyExists') {
     const remover = foresight.gone.find((one) => isSameKey(one.key, key));

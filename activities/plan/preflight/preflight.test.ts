@@ -110,7 +110,7 @@ describe('an action whose destination the run would reject', () => {
     expect(found).toBe(`problem ${await run(action, policies)}`);
   });
 
-  it('is only a warning if the workers\' egress lists are unknown and might allow it', async () => {
+  it("is only a warning if the workers' egress lists are unknown and might allow it", async () => {
     const of = async (action: Action, policies: DRPolicySpec[] = []): Promise<string | undefined> =>
       (await tried(action, { policies, listsUnknown: true })).split(':', 1)[0];
     expect(await of(http('http://127.0.0.1:9000/'))).toBe('warning EgressRefused');

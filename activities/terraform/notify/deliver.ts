@@ -67,7 +67,13 @@ async function attempt(
   const hidden = secretsOf();
   const url = await urlOf(target, secrets, hidden, signal);
   if (!(url instanceof URL)) return { kind: 'failed', message: url.message };
-  const key = await secretOf(target, 'which is used to sign notifications', target.secretRef, secrets, signal);
+  const key = await secretOf(
+    target,
+    'which is used to sign notifications',
+    target.secretRef,
+    secrets,
+    signal,
+  );
   if (key?.kind === 'refused') return { kind: 'failed', message: `${key.reason}: ${key.message}` };
   if (key !== undefined) hidden.add(key.text);
   const now = new Date();
@@ -138,7 +144,8 @@ async function urlOf(
   if (read?.kind === 'refused') return { message: `${read.reason}: ${read.message}` };
   const text = (read?.text ?? endpointUrl ?? '').trim();
   const isUrl = /^https?:\/\//.test(text) && URL.canParse(text);
-  if (!isUrl) return { message: `InvalidURL: the address of target ${target.name} is not an http or https URL` };
+  if (!isUrl)
+    return { message: `InvalidURL: the address of target ${target.name} is not an http or https URL` };
   const url = new URL(text);
   url.hash = '';
   if (read !== undefined || notificationType === 'lark_robot') {

@@ -11,7 +11,7 @@ export const clusterSpecSchema = z
       .meta(immutable('s3ProfileName'))
       .describe("The cluster's S3 profile in Ramen's settings, or NoS3. Immutable."),
     region: z.string().meta(immutable('region')).optional().describe('Ignored. Immutable.'),
-    cidrs: texts('CIDRs of the cluster\'s nodes, which fencing blocks.'),
+    cidrs: texts("CIDRs of the cluster's nodes, which fencing blocks."),
     clusterFence: z
       .enum(['Unfenced', 'Fenced', 'ManuallyFenced', 'ManuallyUnfenced'])
       .optional()

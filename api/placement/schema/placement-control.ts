@@ -25,7 +25,9 @@ export const controlSpecSchema = z
     dryRun: z
       .boolean()
       .optional()
-      .describe('With Failover: start a test copy while the application keeps running on the primary cluster.'),
+      .describe(
+        'With Failover: start a test copy while the application keeps running on the primary cluster.',
+      ),
     protectedNamespaces: texts('Namespaces of a discovered application. Only allowed in ramenOpsNamespace.'),
     kubeObjectProtection: kubeObjectProtection.optional(),
     volSyncSpec: z.looseObject({}).meta(PRESERVE).optional().describe('Ignored: VolSync is not supported.'),
@@ -53,7 +55,10 @@ export const controlStatusSchema = z
     actionStartTime: time('When the last action started.'),
     actionDuration: text('Duration of the last action, set when it finishes.'),
     preferredDecision: z
-      .object({ clusterName: text('Name of the cluster.'), clusterNamespace: text('Namespace of the cluster on the hub.') })
+      .object({
+        clusterName: text('Name of the cluster.'),
+        clusterNamespace: text('Namespace of the cluster on the hub.'),
+      })
       .optional()
       .describe('Where the application was first deployed. It is not updated when the application moves.'),
     conditions: conditionsSchema

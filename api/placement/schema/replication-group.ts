@@ -29,7 +29,11 @@ export const kubeObjectProtection = z
   .describe('How Kubernetes objects are protected. Passed to the managed clusters unchanged.');
 
 export const pvcgroups = z
-  .array(z.object({ grouped: texts('PersistentVolumeClaims that are synced together.') }).describe('A consistency group.'))
+  .array(
+    z
+      .object({ grouped: texts('PersistentVolumeClaims that are synced together.') })
+      .describe('A consistency group.'),
+  )
   .max(MAX_ITEMS)
   .optional()
   .describe('The consistency groups.');
@@ -58,7 +62,9 @@ const replicated = shared
 export const groupSpecSchema = z
   .object({
     pvcSelector: selector('The PersistentVolumeClaims to protect.'),
-    replicationState: z.string().describe('primary: this cluster accepts writes. secondary: it receives replicated data.'),
+    replicationState: z
+      .string()
+      .describe('primary: this cluster accepts writes. secondary: it receives replicated data.'),
     s3Profiles: z.array(z.string()).max(MAX_ITEMS).describe('The S3 profiles of both clusters.'),
     async: replicated.optional(),
     sync: shared,
@@ -80,7 +86,7 @@ export const groupSpecSchema = z
     kubeObjectProtection: kubeObjectProtection.optional(),
     protectedNamespaces: texts('Namespaces of a discovered application.'),
   })
-  .describe('The desired state of an application\'s volumes on one cluster.');
+  .describe("The desired state of an application's volumes on one cluster.");
 
 const identifier = (meaning: string) =>
   z
@@ -97,7 +103,9 @@ const protectedPvc = z
     csiProvisioner: text('The storage driver.'),
     storageID: identifier('The storage system that holds the volume.'),
     replicationID: identifier('The replication that copies the volume.'),
-    conditions: conditionsSchema.optional().describe('The conditions of the group, evaluated for this claim.'),
+    conditions: conditionsSchema
+      .optional()
+      .describe('The conditions of the group, evaluated for this claim.'),
     lastSyncTime: time('When the volume was last synced.'),
     lastSyncDuration: text('How long the last sync took.'),
     lastSyncBytes: z.int().optional().describe('Bytes transferred by the last sync.'),
@@ -119,11 +127,17 @@ export const groupStatusSchema = z
     observedGeneration: z
       .int()
       .optional()
-      .describe('The generation that this status describes. The status of an older generation is not trusted.'),
+      .describe(
+        'The generation that this status describes. The status of an older generation is not trusted.',
+      ),
     conditions: conditionsSchema
       .optional()
       .describe('Steps wait for DataReady, DataProtected, ClusterDataReady and ClusterDataProtected.'),
-    protectedPVCs: z.array(protectedPvc).max(MAX_ITEMS).optional().describe('The protected PersistentVolumeClaims.'),
+    protectedPVCs: z
+      .array(protectedPvc)
+      .max(MAX_ITEMS)
+      .optional()
+      .describe('The protected PersistentVolumeClaims.'),
     pvcgroups,
     rdInfo: ofVolSync('Endpoints of the replication destinations.'),
     prepareForFinalSyncComplete: flag('The workload can be removed.'),
@@ -132,7 +146,9 @@ export const groupStatusSchema = z
       .object({ captureToRecoverFrom: capture.optional() })
       .optional()
       .describe('Captures of Kubernetes objects.'),
-    lastUpdateTime: time('When the status was written. If the S3 stores hold two copies, the newer one is used.'),
+    lastUpdateTime: time(
+      'When the status was written. If the S3 stores hold two copies, the newer one is used.',
+    ),
     ...lastGroupSync,
   })
   .describe('The state reported by the managed cluster.');

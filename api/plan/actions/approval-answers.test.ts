@@ -29,16 +29,18 @@ describe('an approval answer', () => {
     expect(refuseAnswer(state({ approvers: {} }), approve(''), 'carol')).toContain('not among');
   });
 
-  it('cannot approve the user\'s own execution unless that is allowed, but can always reject it', () => {
+  it("cannot approve the user's own execution unless that is allowed, but can always reject it", () => {
     expect(refuseAnswer(state(), approve('alice'), 'alice')).toContain('cannot approve it');
     expect(refuseAnswer(state(), { ...approve('alice'), decision: 'Reject' }, 'alice')).toBeUndefined();
     expect(refuseAnswer(state({ excludeRequester: false }), approve('alice'), 'alice')).toBeUndefined();
-    expect(refuseAnswer(state(), approve('alice'), undefined)).toContain('the requester of this execution is unknown');
+    expect(refuseAnswer(state(), approve('alice'), undefined)).toContain(
+      'the requester of this execution is unknown',
+    );
   });
 
   it('is accepted only once per user', () => {
     const answers = [answered('alice')];
-    expect(refuseAnswer(state({ answers }), approve('alice'), 'carol')).toBe("alice has already answered");
+    expect(refuseAnswer(state({ answers }), approve('alice'), 'carol')).toBe('alice has already answered');
   });
 
   it('is accepted from any user if the installation does not verify identities', () => {
@@ -87,10 +89,11 @@ describe('findPending', () => {
     expect(findPending([stage('Succeeded', 'Running', 'Pending')], undefined)).toMatchObject({ at: '0/0/1' });
     expect(findPending([stage('Running', 'Running')], '0/0/1')).toMatchObject({ action: { name: 'a1' } });
     expect(findPending([stage('Running', 'Running')], undefined)).toEqual({
-      problem: "several actions are waiting for approval: 0/0/0 (a0), 0/0/1 (a1); specify one of these positions",
+      problem:
+        'several actions are waiting for approval: 0/0/0 (a0), 0/0/1 (a1); specify one of these positions',
     });
     expect(findPending([stage('Running', 'Pending')], '0/0/1')).toEqual({
-      problem: "the action at 0/0/1 is not waiting for approval; pending: 0/0/0 (a0)",
+      problem: 'the action at 0/0/1 is not waiting for approval; pending: 0/0/0 (a0)',
     });
     expect(findPending([stage('Succeeded')], undefined)).toHaveProperty('problem');
   });

@@ -56,7 +56,7 @@ const stateSchema = z.object({
         .object({
           user: z.string().describe('Who answered.'),
           decision: z.enum(['Approve', 'Reject']).describe('Approve or Reject.'),
-          comment: z.string().optional().describe('The user\'s comment.'),
+          comment: z.string().optional().describe("The user's comment."),
           time: time('When the user answered.'),
           verified: z.boolean().describe('Whether the API server authenticated the user.'),
         })
@@ -91,9 +91,7 @@ function checkApproval(block: ApprovalAction, step: StepFields, path: string): P
   const sample = trySample(`${path}.message`, [message], (scope) => renderString(message, scope));
   const problems = 'problems' in sample ? [...sample.problems] : [];
   if (users.length + groups.length === 0) {
-    problems.push(
-      error(`${path}.approvers`, 'InvalidField', 'is empty; specify at least one user or group'),
-    );
+    problems.push(error(`${path}.approvers`, 'InvalidField', 'is empty; specify at least one user or group'));
   } else if (groups.length === 0 && new Set(users).size < quorum) {
     const text = `is ${quorum}, but only ${new Set(users).size} can approve; add more users or a group`;
     problems.push(error(`${path}.quorum`, 'InvalidField', text));

@@ -19,9 +19,7 @@ const helmChartActionSchema = z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
-      .describe(
-        'Clusternet HelmChart spec. Create and Apply require repo, chart and targetNamespace.',
-      ),
+      .describe('Clusternet HelmChart spec. Create and Apply require repo, chart and targetNamespace.'),
   })
   .describe('A Clusternet HelmChart: a chart that Subscriptions can deploy.');
 /** HelmChart action (from later releases of bcs-drplan-controller). */

@@ -75,7 +75,11 @@ function checkTemplate(template: Record<string, unknown>, path: string): Problem
   }
   if (spec.suspend === true) {
     problems.push(
-      error(`${path}.spec.suspend`, 'InvalidJob', 'is true; a suspended Job never finishes, so remove this field'),
+      error(
+        `${path}.spec.suspend`,
+        'InvalidJob',
+        'is true; a suspended Job never finishes, so remove this field',
+      ),
     );
   }
   if (spec.managedBy !== undefined && spec.managedBy !== 'kubernetes.io/job-controller') {

@@ -54,7 +54,9 @@ export const kubernetesResource = {
   targetable: true,
   reference: 'resourceRef',
   outputs: {
-    resourceRef: objectReferenceSchema.optional().describe('The object that was written, if there is just one.'),
+    resourceRef: objectReferenceSchema
+      .optional()
+      .describe('The object that was written, if there is just one.'),
     resourceRefs: z
       .array(objectReferenceSchema)
       .max(256)
@@ -160,7 +162,9 @@ function checkIdentity(document: Record<string, unknown>, which: string, path: s
       field === 'metadata.name' && metadata.generateName !== undefined
         ? '; generateName is not supported, because a retry must be able to find the object'
         : '';
-    problems.push(error(path, 'InvalidManifest', `${which}${field} is ${show(value)}; must be a string${hint}`));
+    problems.push(
+      error(path, 'InvalidManifest', `${which}${field} is ${show(value)}; must be a string${hint}`),
+    );
   }
   return problems;
 }
@@ -205,8 +209,7 @@ const longest = (form: NameForm): number => MAX_NAME_LENGTH[form === 'label' ? '
 /** Allowed characters vary by kind, but no name may alter the path of an API request. */
 function faultOf(name: string, form: NameForm): string | undefined {
   const max = longest(form);
-  if (name.length > max)
-    return `it has ${name.length} characters, but the limit is ${max}: shorten it`;
+  if (name.length > max) return `it has ${name.length} characters, but the limit is ${max}: shorten it`;
   if (form === 'label')
     return isLabel(name) ? undefined : 'it may contain only lowercase letters, digits and "-"';
   return /^\.\.?$|[/%]/.test(name) ? 'a name cannot be "." or ".." or contain "/" or "%"' : undefined;

@@ -14,11 +14,7 @@ const localizationActionSchema = z
   .object({
     operation: operationField(OPERATIONS),
     name: z.string().min(1).max(1024).describe('Name of the Localization.'),
-    namespace: z
-      .string()
-      .min(1)
-      .max(1024)
-      .describe('Namespace of the Localization: the ManagedCluster\'s.'),
+    namespace: z.string().min(1).max(1024).describe("Namespace of the Localization: the ManagedCluster's."),
     priority: z.int().min(0).max(1000).optional().describe('Priority, higher wins (default 500 on Create).'),
     overridePolicy: z
       .enum(['ApplyNow', 'ApplyLater'])

@@ -21,7 +21,7 @@ const placementActionSchema = z
       .enum(['Available', 'Completed'])
       .optional()
       .describe(
-        'Available (Failover\'s default): wait until it runs on the cluster. Completed (Relocate\'s default): wait until its peer is also ready.',
+        "Available (Failover's default): wait until it runs on the cluster. Completed (Relocate's default): wait until its peer is also ready.",
       ),
   })
   .describe('An application protected by a DRPlacementControl, and its destination.');

@@ -17,7 +17,7 @@ const planActionSchema = z
       .string()
       .min(1)
       .max(1024)
-      .describe('Name of the DRPlan to run, in this plan\'s namespace. May be a placeholder.'),
+      .describe("Name of the DRPlan to run, in this plan's namespace. May be a placeholder."),
     params: z
       .array(
         z
@@ -29,16 +29,16 @@ const planActionSchema = z
       )
       .max(200)
       .optional()
-      .describe('Parameters of the nested run. Like any execution\'s, they override those of its plan.'),
+      .describe("Parameters of the nested run. Like any execution's, they override those of its plan."),
     runMode: z
       .enum(['Planned', 'Emergency', 'Drill'])
       .optional()
-      .describe('Run mode of the nested run (default: the parent\'s).'),
+      .describe("Run mode of the nested run (default: the parent's)."),
     rerun: z
       .enum(['Allowed'])
       .optional()
       .describe(
-        'Allowed: the nested plan may be executed again without a revert in between (default: the execution\'s setting).',
+        "Allowed: the nested plan may be executed again without a revert in between (default: the execution's setting).",
       ),
   })
   .describe('Runs another plan as a separate execution and waits for it.');

@@ -39,12 +39,12 @@ describe('a Terraform action', () => {
     [
       'two values',
       { variables: variable({ value: 'a', valueFrom: { configMapKeyRef: { name: 'c', key: 'k' } } }) },
-      "error tf.variables[0]: has both value and valueFrom; set exactly one",
+      'error tf.variables[0]: has both value and valueFrom; set exactly one',
     ],
     [
       'no source',
       { variables: variable({ valueFrom: {} }) },
-      "error tf.variables[0].valueFrom: has 0 sources; set exactly one of secretKeyRef and configMapKeyRef",
+      'error tf.variables[0].valueFrom: has 0 sources; set exactly one of secretKeyRef and configMapKeyRef',
     ],
     [
       'an HCL expression in an environment variable',

@@ -19,7 +19,7 @@ const terraformActionSchema = z
       .object({
         name: z.string().min(1).max(1024).describe('Name of the Workspace. May be a placeholder.'),
       })
-      .describe('The Workspace to run, in the plan\'s namespace.'),
+      .describe("The Workspace to run, in the plan's namespace."),
     runType: z
       .enum(['plan_and_apply', 'plan_only'])
       .optional()
@@ -36,13 +36,13 @@ const terraformActionSchema = z
       .array(z.object(variableSchema.shape).describe('A variable with a value or a value source.'))
       .max(100)
       .optional()
-      .describe('Run variables, which override the workspace\'s. May contain placeholders.'),
+      .describe("Run variables, which override the workspace's. May contain placeholders."),
     isDestroy: z.boolean().optional().describe('Whether to destroy all resources (default false).'),
     undo: z
       .enum(['None', 'Destroy'])
       .optional()
       .describe(
-        'How the action is undone. None (default): do nothing. Destroy: destroy everything in the workspace\'s state, or only the targets.',
+        "How the action is undone. None (default): do nothing. Destroy: destroy everything in the workspace's state, or only the targets.",
       ),
   })
   .describe('Starts a run of a Terraform workspace and waits for it.');
@@ -66,7 +66,7 @@ export const terraform = {
       })
       .optional()
       .describe('Terraform: the run.'),
-    planDigest: z.string().optional().describe('Terraform: digest of the run\'s plan.'),
+    planDigest: z.string().optional().describe("Terraform: digest of the run's plan."),
     counts: z
       .object({
         add: count('Resources to create.'),
@@ -78,7 +78,7 @@ export const terraform = {
     tf: z
       .record(z.string(), z.string())
       .optional()
-      .describe('Terraform: the workspace\'s non-sensitive outputs, as strings; 1 KiB in total.'),
+      .describe("Terraform: the workspace's non-sensitive outputs, as strings; 1 KiB in total."),
   },
   outputBytes: 1024 + MAX_OUTPUT_BYTES,
   check: checkTerraform,

@@ -124,11 +124,7 @@ function checkTimer(block: WaitAction, step: StepFields, path: string): Problem[
   const outer = path.replace(/\.wait$/, '');
   if (step.target !== undefined) {
     problems.push(
-      error(
-        `${outer}.target`,
-        'UnsupportedField',
-        'is set, but a timed wait needs no cluster; remove it',
-      ),
+      error(`${outer}.target`, 'UnsupportedField', 'is set, but a timed wait needs no cluster; remove it'),
     );
   }
   for (const field of ['timeout', 'totalTimeout', 'retryPolicy'] as const) {

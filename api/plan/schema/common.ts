@@ -69,7 +69,7 @@ export const parameterSchema = z
               .string()
               .max(1024)
               .optional()
-              .describe('Namespace of the object (default: the plan\'s). May contain placeholders.'),
+              .describe("Namespace of the object (default: the plan's). May contain placeholders."),
             name: z
               .string()
               .max(1024)
@@ -95,7 +95,7 @@ export const parameterSchema = z
       })
       .optional()
       .describe(
-        'Reads the value from a cluster object, once before the run starts, as the actions\' identity. Allowed in a plan, a stage reference or an execution; not with value.',
+        "Reads the value from a cluster object, once before the run starts, as the actions' identity. Allowed in a plan, a stage reference or an execution; not with value.",
       ),
     description: z.string().max(4096).optional().describe('What the parameter is for.'),
   })

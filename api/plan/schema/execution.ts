@@ -52,7 +52,7 @@ export const executionSpecSchema = z
       .min(0)
       .optional()
       .describe(
-        'Seconds after finishing until this execution is deleted, unless it is still needed (default: the plan\'s).',
+        "Seconds after finishing until this execution is deleted, unless it is still needed (default: the plan's).",
       ),
     force: z
       .boolean()
@@ -75,9 +75,7 @@ export type DRPlanExecutionSpec = z.infer<typeof executionSpecSchema>;
 
 const priorRefSchema = z
   .object({
-    name: z
-      .string()
-      .describe('Name of the Secret. Empty in a shrunk status, where it is derived.'),
+    name: z.string().describe('Name of the Secret. Empty in a shrunk status, where it is derived.'),
     key: z.string().describe('Key in the Secret.'),
     digest: z.string().describe('SHA-256 of the content.'),
   })
@@ -205,12 +203,7 @@ export const stageStatusSchema = z
     duration: z.string().optional().describe('Time from start to end.'),
     reason: z.string().optional().describe('Stable CamelCase reason of a failure or a skip.'),
     message: z.string().optional().describe('Human-readable details.'),
-    order: z
-      .int()
-      .optional()
-      .describe(
-        'Completion order of the stage. A revert undoes the highest first.',
-      ),
+    order: z.int().optional().describe('Completion order of the stage. A revert undoes the highest first.'),
     sequence: z.int().optional().describe('Sequence number; older updates are dropped.'),
     workflowExecutions: z
       .array(workflowExecutionStatusSchema)
@@ -262,8 +255,8 @@ export const executionStatusSchema = z
         workflowId: z.string().describe('Temporal workflow ID.'),
         runId: z.string().optional().describe('Temporal run ID.'),
         sealKey: z.string().optional().describe('ID of the key that seals the run.'),
-        clusterId: z.string().optional().describe('ID of the run\'s Temporal cluster.'),
-        namespaceId: z.string().optional().describe('ID of the run\'s Temporal namespace.'),
+        clusterId: z.string().optional().describe("ID of the run's Temporal cluster."),
+        namespaceId: z.string().optional().describe("ID of the run's Temporal namespace."),
         namespace: z.string().optional().describe('Name of the Temporal namespace.'),
       })
       .optional()
@@ -292,10 +285,7 @@ export const executionStatusSchema = z
       .describe('Revert: actions not undone, as stage/workflow/action.'),
     cancelRequest: z
       .object({
-        requestedBy: z
-          .string()
-          .optional()
-          .describe('Who requested it (self-reported, not verified).'),
+        requestedBy: z.string().optional().describe('Who requested it (self-reported, not verified).'),
         reason: z.string().optional().describe('The reason given.'),
         via: z.string().optional().describe('Annotation, Signal, CancelRequest or Delete.'),
         time: time('Time of the request.'),

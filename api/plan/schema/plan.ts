@@ -49,7 +49,7 @@ export const stageSchema = z
       .enum(['Stop', 'Continue', 'FailFast'])
       .optional()
       .describe(
-        'Stop: start no more workflows, let running ones finish. FailFast: also cancel them. Continue: run all and continue the plan. Default: the plan\'s.',
+        "Stop: start no more workflows, let running ones finish. FailFast: also cancel them. Continue: run all and continue the plan. Default: the plan's.",
       ),
   })
   .describe('A step of the plan: one or more workflows.');
@@ -82,14 +82,14 @@ export const planSpecSchema = z
       .min(0)
       .optional()
       .describe(
-        'Number of finished executions to keep. Older ones are deleted unless still needed (default: the bridge\'s setting, which keeps all).',
+        "Number of finished executions to keep. Older ones are deleted unless still needed (default: the bridge's setting, which keeps all).",
       ),
     ttlSecondsAfterFinished: z
       .int()
       .min(0)
       .optional()
       .describe(
-        'Seconds until a finished execution is deleted, unless it is still needed. An execution can override this (default: the bridge\'s setting, which keeps all).',
+        "Seconds until a finished execution is deleted, unless it is still needed. An execution can override this (default: the bridge's setting, which keeps all).",
       ),
   })
   .describe('A disaster-recovery plan.');
@@ -134,7 +134,9 @@ export const planStatusSchema = z
     executedBy: objectReferenceSchema
       .optional()
       .describe('The latest successful Execute. Reverting it makes the plan Ready again.'),
-    currentExecution: objectReferenceSchema.optional().describe('The running execution, which locks the plan.'),
+    currentExecution: objectReferenceSchema
+      .optional()
+      .describe('The running execution, which locks the plan.'),
     lastProcessedTrigger: z.string().optional().describe('Deprecated, never written.'),
     executionHistory: z
       .array(executionRecordSchema)

@@ -93,7 +93,7 @@ describe('defaults', () => {
     });
   });
 
-  it('gives stages the plan\'s failure policy unless they set their own [S4.9]', () => {
+  it("gives stages the plan's failure policy unless they set their own [S4.9]", () => {
     const stages: DRPlanSpec['stages'] = [
       { name: 'x', parallel: true, workflows: [{ workflowRef: { name: 'w' } }] },
       { name: 'y', failurePolicy: 'FailFast', workflows: [{ workflowRef: { name: 'w' } }] },

@@ -88,7 +88,7 @@ describe('field managers', () => {
   const manager = (value: Snapshot, stage: number, workflow: number): string | undefined =>
     resolveBody(value, { stage, workflow, action: 0 }).manager;
 
-  it('do not depend on the stage\'s position, and differ between two uses of a workflow', () => {
+  it("do not depend on the stage's position, and differ between two uses of a workflow", () => {
     const before = taken([{ name: 's', workflows: [use, use] }]);
     const after = taken([
       { name: 'new', workflows: [use] },
@@ -142,7 +142,7 @@ describe('takeSnapshot', () => {
     spec: { actions: [{ name: 'a', type: 'HTTP', http: { url: 'https://x' } }] },
   };
 
-  it('resolves references in the plan\'s namespace by default, and lists missing workflows', () => {
+  it("resolves references in the plan's namespace by default, and lists missing workflows", () => {
     const { snapshot: taken, missing } = takeSnapshot({
       plan,
       execution,

@@ -155,8 +155,7 @@ export function encodeSnapshot(
         severity: 'error',
         path: '',
         reason: 'SnapshotTooLarge',
-        message:
-          `plan "${snapshot.plan.name}" with its workflows and parameters takes ${mebibytes(size)} MiB; the limit for a run is ${mebibytes(MAX_SNAPSHOT_BYTES)} MiB: move large manifests or bodies out of the workflows, or split the plan`,
+        message: `plan "${snapshot.plan.name}" with its workflows and parameters takes ${mebibytes(size)} MiB; the limit for a run is ${mebibytes(MAX_SNAPSHOT_BYTES)} MiB: move large manifests or bodies out of the workflows, or split the plan`,
       },
     };
   }

@@ -103,7 +103,7 @@ describe('a task carries [S6.10]', () => {
     expect(seen(http('reader', more))).toEqual(views);
   });
 
-  it('the action\'s own status only for its rollback', () => {
+  it("the action's own status only for its rollback", () => {
     const action = http('asked', {
       when: 'phases.all(n, phases[n] == "Succeeded")',
       rollback: { type: 'HTTP', http: { url: 'https://x/{{ .outputs.asked.httpResponse.body }}' } },

@@ -43,14 +43,17 @@ describe('mergeParameters', () => {
     ['no value', [{ name: 'a', required: true }]],
     ['an empty value', [{ name: 'a', required: true, default: '' }]],
     ['an empty number', [{ name: 'a', required: true, type: 'number' as const, default: '' }]],
-  ])('a required parameter with %s is a warning in a plan and an error at start [S2.2]', (_case, workflow) => {
-    expect(reasons(mergeParameters({ workflow }, { at: 'plan' }).problems)).toEqual([
-      'warning MissingParameter spec.parameters[0]',
-    ]);
-    expect(reasons(mergeParameters({ workflow }, { at: 'start' }).problems)).toEqual([
-      'error MissingParameter spec.parameters[0]',
-    ]);
-  });
+  ])(
+    'a required parameter with %s is a warning in a plan and an error at start [S2.2]',
+    (_case, workflow) => {
+      expect(reasons(mergeParameters({ workflow }, { at: 'plan' }).problems)).toEqual([
+        'warning MissingParameter spec.parameters[0]',
+      ]);
+      expect(reasons(mergeParameters({ workflow }, { at: 'start' }).problems)).toEqual([
+        'error MissingParameter spec.parameters[0]',
+      ]);
+    },
+  );
 
   test('values are converted to the declared type, which defaults to string [S2.3]', () => {
     const { values, problems } = mergeParameters(
@@ -152,7 +155,7 @@ describe('mergeParameters', () => {
       expect(check(entry)).toEqual(expected);
     });
 
-    test('is not allowed in a workflow\'s parameter declaration', () => {
+    test("is not allowed in a workflow's parameter declaration", () => {
       const { problems } = mergeParameters({ workflow: [from()] }, { at });
       expect(reasons(problems)).toEqual(['error UnsupportedField spec.parameters[0].valueFrom']);
     });

@@ -81,7 +81,7 @@ describe('renderString', () => {
 });
 
 describe('renderValue', () => {
-  test('a leaf that is a single placeholder keeps the value\'s type, and a string stays a string', () => {
+  test("a leaf that is a single placeholder keeps the value's type, and a string stays a string", () => {
     expect(
       renderValue(
         { a: '{{ .params.number }}', b: '$(params.yes)', c: '{{ .params.count }}', d: 5, e: null },
@@ -132,7 +132,7 @@ describe('renderValue', () => {
 });
 
 describe('renderDocuments', () => {
-  test('an unquoted placeholder takes the value\'s type, and all others render as strings [S2.12]', () => {
+  test("an unquoted placeholder takes the value's type, and all others render as strings [S2.12]", () => {
     const text = [
       'whole: {{ .params.count }}',
       'typed: {{ .params.number }}',

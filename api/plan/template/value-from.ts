@@ -39,7 +39,7 @@ export function checkValueFrom(entry: Parameter, path: string): Problem[] {
   }
   if (ref.kind.toLowerCase() === 'secret') {
     const message =
-      'is Secret, which is not allowed because anyone who can view a run can read its parameters; use the action\'s headersFrom or secretKeyRef, or mount the Secret into the Job';
+      "is Secret, which is not allowed because anyone who can view a run can read its parameters; use the action's headersFrom or secretKeyRef, or mount the Secret into the Job";
     add('error', `${inside}.kind`, 'SecretRefused', message);
   }
   if (isGiven(ref.name) && isGiven(ref.labelSelector)) {

@@ -64,8 +64,20 @@ describe('planUndo', () => {
   });
 
   it.each<[string, Partial<ActionInput>, ActionStatus, string[], string | undefined]>([
-    ['an action that was not executed', {}, { name: 'a', phase: 'Skipped', reason: 'WhenFalse' }, [], 'NotExecuted'],
-    ['an action that failed without an effect', {}, { name: 'a', phase: 'Failed', effect: 'None' }, [], 'NoEffect'],
+    [
+      'an action that was not executed',
+      {},
+      { name: 'a', phase: 'Skipped', reason: 'WhenFalse' },
+      [],
+      'NotExecuted',
+    ],
+    [
+      'an action that failed without an effect',
+      {},
+      { name: 'a', phase: 'Failed', effect: 'None' },
+      [],
+      'NoEffect',
+    ],
     ['an action that is already undone', {}, done('a', 1), ['0/0/0'], 'AlreadyUndone'],
     ['an HTTP read', { type: 'HTTP', harmless: true }, done('a', 1), [], 'NothingToUndo'],
     ['an HTTP write without a rollback', { type: 'HTTP' }, done('a', 1), [], 'NoRollback'],

@@ -62,7 +62,9 @@ function checkHookCleanup(action: Action, path: string): Problem[] {
   }
   const operation = operationOf(action);
   if (operation !== 'Patch' && operation !== 'Delete') return [];
-  return [warning(path, 'IgnoredField', `has no effect with operation ${operation}, which creates no object`)];
+  return [
+    warning(path, 'IgnoredField', `has no effect with operation ${operation}, which creates no object`),
+  ];
 }
 
 /** Validates the `when` of an action or a stage. */

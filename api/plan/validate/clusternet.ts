@@ -68,7 +68,9 @@ function checkOverride(override: Record<string, unknown>, path: string): Problem
     problems.push(warning(`${path}.overrideChart`, 'IgnoredField', 'applies only to type Helm'));
   }
   if (typeof value !== 'string') {
-    problems.push(error(`${path}.value`, 'InvalidField', `is ${show(value)}; must be a string of YAML or JSON`));
+    problems.push(
+      error(`${path}.value`, 'InvalidField', `is ${show(value)}; must be a string of YAML or JSON`),
+    );
     return problems;
   }
   const sample = trySample(`${path}.value`, [value], (scope) => renderDocuments(value, scope));

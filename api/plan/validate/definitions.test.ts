@@ -24,7 +24,7 @@ const resource = (manifest: string, more: object = {}): Omit<Action, 'name'> => 
   resource: { manifest, ...more },
 });
 
-describe('validation against the cluster\'s schemas', () => {
+describe("validation against the cluster's schemas", () => {
   it('rejects an unknown field and suggests the closest one, including in a rollback [S3.50]', () => {
     const typo = '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, dta: {a: b}}';
     const found = check({
@@ -32,8 +32,8 @@ describe('validation against the cluster\'s schemas', () => {
       rollback: { resource: { operation: 'Patch', manifest: typo } },
     });
     expect(found).toEqual([
-      "error UnknownField spec.actions[0].resource.manifest: dta is not a field of ConfigMap (v1); did you mean data?",
-      "error UnknownField spec.actions[0].rollback.resource.manifest: dta is not a field of ConfigMap (v1); did you mean data?",
+      'error UnknownField spec.actions[0].resource.manifest: dta is not a field of ConfigMap (v1); did you mean data?',
+      'error UnknownField spec.actions[0].rollback.resource.manifest: dta is not a field of ConfigMap (v1); did you mean data?',
     ]);
   });
 

@@ -83,7 +83,7 @@ describe('stages', () => {
 });
 
 describe('workflows', () => {
-  it('must exist, by default in the plan\'s namespace [S1.15]', () => {
+  it("must exist, by default in the plan's namespace [S1.15]", () => {
     expect(check({ stages: [stage('a', { workflows: [use('gone')] })] })).toEqual([
       'error WorkflowNotFound spec.stages[0].workflows[0].workflowRef',
     ]);
@@ -93,7 +93,7 @@ describe('workflows', () => {
     );
   });
 
-  it('must be valid, and the message includes the workflow\'s error', () => {
+  it("must be valid, and the message includes the workflow's error", () => {
     const broken = workflow([], 'ftp://x');
     const [problem] = validatePlan(plan({ stages: [stage('a')] }), () => broken);
     expect(problem).toMatchObject({ severity: 'error', reason: 'WorkflowInvalid' });

@@ -168,8 +168,7 @@ class PlanCheck {
       this.#problems.push(error(where, 'UndefinedOutput', message));
     }
     if (mention.outputs.size > 0 || mention.dynamic.has('outputs')) {
-      const message =
-        'reads outputs, which exist only inside a workflow; use phases, or an action\'s when';
+      const message = "reads outputs, which exist only inside a workflow; use phases, or an action's when";
       this.#problems.push(error(where, 'UndefinedOutput', message));
     }
   }
@@ -276,7 +275,7 @@ function checkReserved(params: readonly Parameter[]): Problem[] {
   return params.flatMap(({ name }, index) => {
     if (name !== 'mode') return [];
     const message =
-      'is mode, which an execution\'s spec.mode overrides; conditions and hooks use spec.mode, never this parameter';
+      "is mode, which an execution's spec.mode overrides; conditions and hooks use spec.mode, never this parameter";
     return [warning(`spec.globalParams[${index}].name`, 'ReservedParameter', message)];
   });
 }

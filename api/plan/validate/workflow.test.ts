@@ -185,7 +185,11 @@ describe('rules', () => {
       ],
     ],
     ['names are unique', [http('a'), http('a')], ['error DuplicateName spec.actions[1].name']],
-    ['the type\'s block is required', [http('a', { http: undefined })], ['error InvalidField spec.actions[0].http']],
+    [
+      "the type's block is required",
+      [http('a', { http: undefined })],
+      ['error InvalidField spec.actions[0].http'],
+    ],
     [
       'a block of another type is ignored',
       [http('a', { job: { template: {} } })],

@@ -136,7 +136,8 @@ function compile(expression: string): Compiled {
     };
   }
   const normal = normaliseWhen(expression);
-  if ('error' in normal) return { error: `${shownCondition(expression)}: ${normal.error}; expected ${ALLOWED}` };
+  if ('error' in normal)
+    return { error: `${shownCondition(expression)}: ${normal.error}; expected ${ALLOWED}` };
   try {
     const parsed = environment().parse(normal.text);
     const refused = whyForbidden(parsed.ast, RESERVED);

@@ -52,14 +52,18 @@ export const httpUrl = (text: string) =>
 export const variableSchema = z
   .object({
     key: z.string().min(1).max(253).describe('Name of the variable.'),
-    value: z.string().max(65_536).optional().describe('Value of the variable. Mutually exclusive with valueFrom.'),
+    value: z
+      .string()
+      .max(65_536)
+      .optional()
+      .describe('Value of the variable. Mutually exclusive with valueFrom.'),
     valueFrom: z
       .object({
         secretKeyRef: keyReference('A key of a Secret; its value is always treated as sensitive.').optional(),
         configMapKeyRef: keyReference('A key of a ConfigMap.').optional(),
       })
       .optional()
-      .describe('Source of the value, read with the workspace\'s service account when a run starts.'),
+      .describe("Source of the value, read with the workspace's service account when a run starts."),
     variableType: z
       .enum(['terraform', 'environment'])
       .optional()
@@ -101,7 +105,9 @@ export const configurationSchema = z
     configMapRef: z
       .object({ name: objectName('Name of the ConfigMap, in the same namespace.') })
       .optional()
-      .describe('A ConfigMap whose keys are file names. Keys cannot contain paths, so all files are in one directory.'),
+      .describe(
+        'A ConfigMap whose keys are file names. Keys cannot contain paths, so all files are in one directory.',
+      ),
     git: z
       .object({
         url: z
@@ -136,8 +142,7 @@ export const configurationSchema = z
     'x-kubernetes-validations': [
       {
         rule: '[has(self.files), has(self.configMapRef), has(self.git), has(self.archive)].filter(x, x).size() == 1',
-        message:
-          'exactly one of files, configMapRef, git and archive must be set',
+        message: 'exactly one of files, configMapRef, git and archive must be set',
       },
     ],
   })

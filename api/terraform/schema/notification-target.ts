@@ -9,10 +9,18 @@ export const notificationTargetSpecSchema = z
     notificationType: z
       .enum(['webhook', 'lark_robot'])
       .describe('webhook for JSON over HTTP, or lark_robot for a Lark or Feishu bot.'),
-    endpointUrl: httpUrl('URL that receives notifications. Mutually exclusive with endpointUrlFrom.').optional(),
-    endpointUrlFrom: keyReference('Secret key that holds the URL, for URLs that are themselves credentials.').optional(),
-    secretRef: keyReference('Secret key used to sign notifications. If omitted, they are not signed.').optional(),
-    serviceAccountName: objectName('Service account that reads the Secrets for the URL and the signing key.').optional(),
+    endpointUrl: httpUrl(
+      'URL that receives notifications. Mutually exclusive with endpointUrlFrom.',
+    ).optional(),
+    endpointUrlFrom: keyReference(
+      'Secret key that holds the URL, for URLs that are themselves credentials.',
+    ).optional(),
+    secretRef: keyReference(
+      'Secret key used to sign notifications. If omitted, they are not signed.',
+    ).optional(),
+    serviceAccountName: objectName(
+      'Service account that reads the Secrets for the URL and the signing key.',
+    ).optional(),
     customHeaders: z
       .record(z.string(), z.string().max(4096))
       .meta({ maxProperties: 20 })
@@ -30,7 +38,12 @@ export const notificationTargetSpecSchema = z
       .max(EVENTS.length)
       .optional()
       .describe(`Events that a global target receives (default ${DEFAULT_EVENTS.join(', ')}).`),
-    retryCount: z.int().min(0).max(10).optional().describe('Number of retries after the first attempt (default 3).'),
+    retryCount: z
+      .int()
+      .min(0)
+      .max(10)
+      .optional()
+      .describe('Number of retries after the first attempt (default 3).'),
     retryIntervalSeconds: z
       .int()
       .min(1)

@@ -6,7 +6,7 @@ import { ENFORCEMENT_LEVELS, httpUrl, keyReference, objectName, TASK_STAGES } fr
 export const runTaskSpecSchema = z
   .object({
     description: z.string().max(1000).optional().describe('Description of what the task checks.'),
-    endpointUrl: httpUrl('URL that receives the task\'s requests.'),
+    endpointUrl: httpUrl("URL that receives the task's requests."),
     enabled: z.boolean().optional().describe('Whether the task is called (default true).'),
     hmacKeySecretRef: keyReference(
       'Secret key used to sign requests. If omitted, they are not signed.',

@@ -8,7 +8,7 @@ export const runTriggerSpecSchema = z
     source: z
       .object({
         name: objectName('Name of the Workspace.'),
-        namespace: objectName('Namespace of the Workspace (default: the trigger\'s namespace).').optional(),
+        namespace: objectName("Namespace of the Workspace (default: the trigger's namespace).").optional(),
       })
       .describe('The workspace whose runs fire the trigger.'),
     target: z

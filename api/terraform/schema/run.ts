@@ -90,11 +90,13 @@ export const runSpecSchema = z
       .describe('Variables for this run. They override workspace variables with the same key and type.'),
     configuration: configurationSchema
       .optional()
-      .describe('A configuration to use instead of the workspace\'s. Only for plan-only runs.'),
+      .describe("A configuration to use instead of the workspace's. Only for plan-only runs."),
     reconcile: z
       .boolean()
       .optional()
-      .describe('Whether the run determines what an apply with an unknown outcome left behind (default false).'),
+      .describe(
+        'Whether the run determines what an apply with an unknown outcome left behind (default false).',
+      ),
     autoApply: z
       .boolean()
       .optional()
@@ -106,7 +108,7 @@ export const runSpecSchema = z
       .max(604_800)
       .optional()
       .describe(
-        'Seconds after creation within which the run\'s workflow must start (default 900); after that, it never starts. Time in the queue does not count.',
+        "Seconds after creation within which the run's workflow must start (default 900); after that, it never starts. Time in the queue does not count.",
       ),
     requestedAt: z
       .string()
@@ -121,7 +123,8 @@ export const runSpecSchema = z
       { rule: 'self == oldSelf', message: 'the spec of a run cannot be changed; create a new run' },
       {
         rule: "!has(self.configuration) || (has(self.type) && self.type in ['plan_only', 'plan'])",
-        message: 'configuration is only for type plan_only: an apply always uses the workspace\'s configuration',
+        message:
+          "configuration is only for type plan_only: an apply always uses the workspace's configuration",
       },
       {
         rule: "!has(self.isDestroy) || !self.isDestroy || !has(self.type) || self.type != 'drift_check'",
@@ -133,8 +136,7 @@ export const runSpecSchema = z
       },
       {
         rule: '!has(self.autoApply) || !self.autoApply',
-        message:
-          'autoApply can only be false here: only the workspace can enable automatic applies',
+        message: 'autoApply can only be false here: only the workspace can enable automatic applies',
       },
     ),
   )
@@ -157,7 +159,9 @@ const taskResultSchema = z.object({
 const resourceSchema = z.object({
   resourceAddress: z.string().max(4096).describe('Address of the resource.'),
   action: z.enum(['create', 'update', 'delete', 'replace']).describe('Planned action.'),
-  applyStatus: z.enum(['pending', 'applying', 'completed', 'failed', 'unknown']).describe('Progress of the action.'),
+  applyStatus: z
+    .enum(['pending', 'applying', 'completed', 'failed', 'unknown'])
+    .describe('Progress of the action.'),
 });
 
 const triggerSchema = z.object({
@@ -206,7 +210,11 @@ export const runStatusSchema = z
       .max(64)
       .optional()
       .describe('Digest of the plan and all of its inputs. An approval must specify it.'),
-    answers: z.array(answerSchema).max(50).optional().describe('Approvals and rejections that were accepted.'),
+    answers: z
+      .array(answerSchema)
+      .max(50)
+      .optional()
+      .describe('Approvals and rejections that were accepted.'),
     acknowledge: z
       .array(
         z.object({
@@ -218,11 +226,27 @@ export const runStatusSchema = z
       .optional()
       .describe('Warnings that an approval of the plan must acknowledge.'),
     approveBy: time('When the run is canceled unless it is approved or rejected.'),
-    resources: z.array(resourceSchema).max(200).optional().describe('Resources that the plan changes, at most 200.'),
-    resourcesLeftOut: z.int().min(0).optional().describe('Number of changes that are not listed in resources.'),
+    resources: z
+      .array(resourceSchema)
+      .max(200)
+      .optional()
+      .describe('Resources that the plan changes, at most 200.'),
+    resourcesLeftOut: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('Number of changes that are not listed in resources.'),
     taskResults: z.array(taskResultSchema).max(50).optional().describe('Results of run tasks, at most 50.'),
-    triggers: z.array(triggerSchema).max(100).optional().describe('Triggers that start follow-up runs, at most 100.'),
-    notifications: z.array(deliverySchema).max(10).optional().describe('The last ten notification deliveries.'),
+    triggers: z
+      .array(triggerSchema)
+      .max(100)
+      .optional()
+      .describe('Triggers that start follow-up runs, at most 100.'),
+    notifications: z
+      .array(deliverySchema)
+      .max(10)
+      .optional()
+      .describe('The last ten notification deliveries.'),
     outputs: z
       .record(z.string(), z.string())
       .optional()
@@ -254,7 +278,7 @@ export const runStatusSchema = z
         clusterId: z.string().max(64).optional().describe('ID of the Temporal cluster.'),
       })
       .optional()
-      .describe('The run\'s Temporal workflow.'),
+      .describe("The run's Temporal workflow."),
   })
   .describe('Observed state of the run.');
 export type TerraformRunStatus = z.infer<typeof runStatusSchema>;

@@ -45,9 +45,7 @@ const approvalSchema = z
       .boolean()
       .optional()
       .describe('Whether the user who requested the run is barred from approving it (default false).'),
-    timeout: duration(
-      'How long a run waits for approval before it is canceled (default 24h, at most 720h).',
-    )
+    timeout: duration('How long a run waits for approval before it is canceled (default 24h, at most 720h).')
       .meta(
         cel({
           rule: "duration(self) > duration('0s') && duration(self) <= duration('720h')",
@@ -111,7 +109,7 @@ const modeFields = {
     .enum(['local', 'agent', 'k8s'])
     .optional()
     .describe(
-      'Where the engine runs: local (default, on the worker\'s host), agent (on a host of an agent pool) or k8s (in a Job).',
+      "Where the engine runs: local (default, on the worker's host), agent (on a host of an agent pool) or k8s (in a Job).",
     ),
   agentPool: objectName('Name of the agent pool. Required for executionMode agent.').optional(),
   job: z
@@ -137,15 +135,26 @@ const modeFields = {
     .boolean()
     .optional()
     .describe('Whether plans are applied without an approval (default false).'),
-  planOnly: z.boolean().optional().describe('Whether applies are forbidden in this workspace (default false).'),
+  planOnly: z
+    .boolean()
+    .optional()
+    .describe('Whether applies are forbidden in this workspace (default false).'),
   approval: approvalSchema.optional(),
-  maxConcurrentPlans: z.int().min(1).max(50).optional().describe('Maximum number of concurrent plan-only runs (default 5).'),
+  maxConcurrentPlans: z
+    .int()
+    .min(1)
+    .max(50)
+    .optional()
+    .describe('Maximum number of concurrent plan-only runs (default 5).'),
   planTimeout: duration('How long a plan may take before it is interrupted (default 1h).').optional(),
   applyTimeout: duration('How long an apply may take before it is interrupted (default 24h).').optional(),
   lockTimeout: duration(
-    'How long a run waits for a state lock that a user\'s engine holds (default 10m).',
+    "How long a run waits for a state lock that a user's engine holds (default 10m).",
   ).optional(),
-  locked: z.boolean().optional().describe('Whether the workspace is locked, so that no runs start, including plans (default false).'),
+  locked: z
+    .boolean()
+    .optional()
+    .describe('Whether the workspace is locked, so that no runs start, including plans (default false).'),
   lockReason: z.string().max(1000).optional().describe('Why the workspace is locked. Shown on waiting runs.'),
 } as const;
 
@@ -153,7 +162,9 @@ const surroundingFields = {
   outputsSharing: z
     .enum(['none', 'all', 'specific'])
     .optional()
-    .describe('Which workspaces may read the outputs: none (default), all in the cluster, or specific (those in outputsAllowed).'),
+    .describe(
+      'Which workspaces may read the outputs: none (default), all in the cluster, or specific (those in outputsAllowed).',
+    ),
   outputsAllowed: z
     .array(z.string().min(1).max(317))
     .max(100)
@@ -172,7 +183,9 @@ const surroundingFields = {
         enforcementLevel: z
           .enum(ENFORCEMENT_LEVELS)
           .optional()
-          .describe('advisory (default) only reports the result; mandatory fails the run if the task does not pass.'),
+          .describe(
+            'advisory (default) only reports the result; mandatory fails the run if the task does not pass.',
+          ),
         enabled: z.boolean().optional().describe('Whether the task is called (default true).'),
       }),
     )
@@ -241,8 +254,7 @@ export const workspaceSpecSchema = z
       },
       {
         rule: '!(has(self.autoApply) && self.autoApply && has(self.planOnly) && self.planOnly)',
-        message:
-          'planOnly and autoApply are mutually exclusive: a plan-only workspace never applies',
+        message: 'planOnly and autoApply are mutually exclusive: a plan-only workspace never applies',
       },
       {
         rule: '!has(self.driftCheckStartTime) || !has(self.driftCheckEndTime) || self.driftCheckStartTime != self.driftCheckEndTime',
@@ -280,7 +292,11 @@ export const workspaceStatusSchema = z
       })
       .optional()
       .describe('The latest state version.'),
-    currentRun: z.string().max(253).optional().describe('The run that currently holds the workspace and may change its state.'),
+    currentRun: z
+      .string()
+      .max(253)
+      .optional()
+      .describe('The run that currently holds the workspace and may change its state.'),
     waitingRuns: z.int().min(0).optional().describe('Number of queued runs.'),
     drift: z
       .object({

@@ -109,7 +109,7 @@ describe('cluster selection', () => {
 
   it('reports a missing or invalid kubeconfig file', async () => {
     await expect(openCluster({ kubeconfig: join(folder, 'missing') }, plainly)).rejects.toThrow(
-/kubeconfig file .* not found/,
+      /kubeconfig file .* not found/,
     );
     const broken = join(folder, 'broken');
     await writeFile(broken, 'contexts: [');

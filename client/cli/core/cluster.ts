@@ -101,7 +101,10 @@ export async function chooseKubeconfig(
   environment: ClusterEnvironment,
 ): Promise<KubeconfigSource> {
   if (choice.kubeconfig !== undefined && choice.useCurrentCluster === true) {
-    throw usageError('--kubeconfig and --use-current-cluster are mutually exclusive', 'specify only one of them');
+    throw usageError(
+      '--kubeconfig and --use-current-cluster are mutually exclusive',
+      'specify only one of them',
+    );
   }
   if (choice.kubeconfig !== undefined) return { kind: 'file', file: choice.kubeconfig };
   if (choice.useCurrentCluster === true) return { kind: 'user' };

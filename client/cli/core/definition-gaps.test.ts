@@ -3,7 +3,7 @@ import { KINDS } from '../../../api/kinds.js';
 import type { RawRequest } from '../../../kube/transport.js';
 import { readDefinitionGaps } from './definition-gaps.js';
 
-it('looks up the CRDs of each API group in that group\'s OpenAPI document', async () => {
+it("looks up the CRDs of each API group in that group's OpenAPI document", async () => {
   const asked: string[] = [];
   const raw = <T>({ path }: RawRequest): Promise<T> => {
     asked.push(path);

@@ -30,7 +30,7 @@ describe('failure descriptions', () => {
       'request the permission',
     ],
     [
-      'Drover\'s admission webhook',
+      "Drover's admission webhook",
       'admission webhook "validate.dr.bkbcs.tencent.com" denied the request: plan "p" is in use',
       'rejected: plan "p" is in use',
       undefined,

@@ -22,8 +22,7 @@ export function describeFailure(error: unknown, options: { program: string; verb
   const silent = error instanceof KubeError ? whyNotCalled(error) : undefined;
   if (silent !== undefined) {
     return {
-      message:
-        'the bridge is not responding, so objects cannot be created or updated; nothing was changed',
+      message: 'the bridge is not responding, so objects cannot be created or updated; nothing was changed',
       hints: [
         `check it with "${program} status"; "${program} up" restarts processes that have exited`,
         'on your own cluster, run kubectl -n drover-system get pods; if the bridge is ready, the API server cannot reach it: allow traffic to the webhook port (9443) in firewalls and NetworkPolicies',
@@ -86,9 +85,7 @@ function kubeHints(error: KubeError, program: string): string[] {
   }
   switch (error.code) {
     case 401:
-      return [
-        'the kubeconfig\'s credentials were rejected; log in again, or use another --context',
-      ];
+      return ["the kubeconfig's credentials were rejected; log in again, or use another --context"];
     case 403:
       return forbiddenHints(error);
     default:

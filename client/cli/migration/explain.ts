@@ -37,7 +37,7 @@ const ADVICE: Record<string, string> = {
   ResourceCleaned:
     'Clusters that reached the target stay there, but the cleanup is incomplete. Fix the cause, then run: drover migration clean NAME',
   AgentUnreachable:
-    'Start the agent or fix its connection to Temporal. The migration resumes automatically if that happens before the stage\'s deadline.',
+    "Start the agent or fix its connection to Temporal. The migration resumes automatically if that happens before the stage's deadline.",
   NoWorker: 'Start the component named in the message. The migration resumes automatically.',
   TemporalUnreachable:
     'Restore Temporal. The migration resumes automatically, and the outage does not count toward its timeouts.',

@@ -30,7 +30,8 @@ export function specOf(
   { from, to, placement, stageTimeout }: SpecFlags,
 ): { spec: MigrationSpec; warnings: string[] } {
   const hasClusters = clusters.length > 0;
-  if (hasClusters === (placement !== undefined)) throw usageError('specify either cluster names or --placement');
+  if (hasClusters === (placement !== undefined))
+    throw usageError('specify either cluster names or --placement');
   const spec = {
     from,
     to,

@@ -119,7 +119,7 @@ function whereaboutLines(results: ClusterResults): string[] {
 export function explainLines(migration: Migration, results: ClusterResults): string[] {
   if (migration.status === undefined)
     return [
-      'No bridge has picked up this migration. Check the bridge\'s --systems and --migration-namespaces, and the migration\'s Events.',
+      "No bridge has picked up this migration. Check the bridge's --systems and --migration-namespaces, and the migration's Events.",
     ];
   const lines = explain(migration).flatMap(({ condition, reason, message, next }) => [
     '',

@@ -15,6 +15,6 @@ describe('command-line parameters', () => {
   });
 
   it('rejects a duplicate name', () => {
-    expect(() => parseParams(['a=1', 'a=2'])).toThrow("parameter \"a\" is specified twice");
+    expect(() => parseParams(['a=1', 'a=2'])).toThrow('parameter "a" is specified twice');
   });
 });

@@ -147,9 +147,7 @@ async function accountOf(
     // In the local environment such plans run as the controller, which has the administrator's permissions.
     if (runsControlPlane(cluster.embedded)) return { kube: cluster.kube, identity: 'the controller' };
     throw new CliError(`plan "${plan.metadata.name}" does not specify a ServiceAccount`, {
-      hints: [
-        'pass the installation\'s --default-service-account with --service-account NAME',
-      ],
+      hints: ["pass the installation's --default-service-account with --service-account NAME"],
     });
   }
   const identity = `system:serviceaccount:${namespace}:${name}`;

@@ -36,9 +36,9 @@ describe('unused parameters', () => {
   });
 
   it('are reported with a suggestion, even if they are a prefix of another name [S2.5]', () => {
-    expect(warnings('targe')).toEqual(["parameter \"targe\" is not used; did you mean \"target\"?"]);
-    expect(warnings('regoin')).toEqual(["parameter \"regoin\" is not used; did you mean \"region\"?"]);
+    expect(warnings('targe')).toEqual(['parameter "targe" is not used; did you mean "target"?']);
+    expect(warnings('regoin')).toEqual(['parameter "regoin" is not used; did you mean "region"?']);
     expect(warnings('site')[0]).toMatch(/^parameter "site" is not used/);
-    expect(warnings('zzzzzz')).toEqual(["parameter \"zzzzzz\" is not used"]);
+    expect(warnings('zzzzzz')).toEqual(['parameter "zzzzzz" is not used']);
   });
 });

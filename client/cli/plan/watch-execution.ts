@@ -53,7 +53,7 @@ export async function watchExecution(
     interrupt.dispose();
   }
   if (interrupt.interrupted() || last === undefined) {
-const goesOn = isEnding ? 'the run is still being ended' : 'the run continues';
+    const goesOn = isEnding ? 'the run is still being ended' : 'the run continues';
     context.terminal.note(`detached; ${goesOn}. To watch again: ${context.say(`watch ${key.name}`)}`);
     if (!isEnding) context.terminal.note(`to cancel it: ${context.say(`cancel ${key.name}`)}`);
     return EXIT.interrupted;

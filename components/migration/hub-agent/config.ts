@@ -21,8 +21,8 @@ const OPTIONS = {
     namespace: optional(
       { ...text, placeholder: 'name' },
       {
-        means: 'namespace of the agent\'s key and of the Placements that migrations refer to',
-        otherwise: 'the pod\'s namespace',
+        means: "namespace of the agent's key and of the Placements that migrations refer to",
+        otherwise: "the pod's namespace",
       },
     ),
     transport: setting(oneOf(...TRANSPORTS), 'native', {
@@ -45,8 +45,7 @@ export type AgentConfig = OptionValues<typeof OPTIONS>;
 
 export const HUB_AGENT: Program<typeof OPTIONS> = {
   name: 'hub-agent',
-  summary:
-    'Runs migration steps on one hub. Configure Temporal with the standard TEMPORAL_* variables.',
+  summary: 'Runs migration steps on one hub. Configure Temporal with the standard TEMPORAL_* variables.',
   options: OPTIONS,
   check: (values) =>
     REQUIRED[values.transport]

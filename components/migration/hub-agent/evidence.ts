@@ -32,7 +32,9 @@ const bootstrapIn = (work: Work, to: string): { data?: Record<string, string> } 
 
 function missingForDelivered(work: Work): Missing {
   if (isReadOnly(work)) return 'its klusterlet ManifestWork is still read-only';
-  return isCurrent(work, 'Applied') ? undefined : 'its klusterlet has not applied the latest klusterlet ManifestWork';
+  return isCurrent(work, 'Applied')
+    ? undefined
+    : 'its klusterlet has not applied the latest klusterlet ManifestWork';
 }
 
 /** Whether the import controller is instructed to leave the cluster's klusterlet alone. */

@@ -98,9 +98,7 @@ export async function findOwn(context: StepContext, name: string): Promise<Manag
 export async function readOwn(context: StepContext, name: string): Promise<ManagedCluster> {
   const cluster = await findOwn(context, name);
   if (cluster === undefined)
-    throw new Refused(
-      `${context.name} has no ManagedCluster ${name} with this migration's mark`,
-    );
+    throw new Refused(`${context.name} has no ManagedCluster ${name} with this migration's mark`);
   return cluster;
 }
 
@@ -114,9 +112,7 @@ export function compareMark({ run }: StepContext, { metadata }: ManagedCluster, 
 export function checkFence(context: StepContext, cluster: ManagedCluster, write: Write): void {
   context.signal.throwIfAborted();
   if (holderOf(cluster) !== context.run.uid || !(compareMark(context, cluster, write) <= 0))
-    throw new Refused(
-      `"${write}" is out of date: ManagedCluster ${cluster.metadata.name} has a later mark`,
-    );
+    throw new Refused(`"${write}" is out of date: ManagedCluster ${cluster.metadata.name} has a later mark`);
 }
 
 /** Writes a modified cluster, conditional on the resourceVersion that was read. */

@@ -25,7 +25,10 @@ export interface Hub {
   /** The global hub's public keys, which verify signed tokens. */
   voucherKeys(): readonly string[];
   judge: JudgeError;
-  clock: { now(): number; /** @returns a function that cancels the timer */ after(ms: number, then: () => void): () => void };
+  clock: {
+    now(): number;
+    /** @returns a function that cancels the timer */ after(ms: number, then: () => void): () => void;
+  };
   /**
    * Reports which cluster may have changed, or undefined if any may have. This is only a hint.
    *

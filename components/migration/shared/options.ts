@@ -14,8 +14,8 @@ export const GLOBAL_LINK = group('The global hub', {
     means: 'ID of the global hub, as printed by "drover migration agents key"',
   }),
   'voucher-keys': optional(path, {
-    means: 'file with the global hub\'s public keys, separated by spaces; reread for each task',
-    see: 'migration.md',
+    means: "file with the global hub's public keys, separated by spaces; reread for each task",
+    see: 'hub-migration/overview.md',
   }),
   'encryption-keys': KEYS['encryption-keys'],
 });

@@ -17,7 +17,9 @@ const OPTIONS = {
       means: 'run only one component, so that each can have its own ServiceAccount',
       otherwise: 'both',
     }),
-    concurrency: setting(count(), '64', { means: 'maximum number of concurrent tasks; the same number of read-only checks can run in addition' }),
+    concurrency: setting(count(), '64', {
+      means: 'maximum number of concurrent tasks; the same number of read-only checks can run in addition',
+    }),
     sweep: setting(durationIn({ min: 0 }), '30s', {
       means: 'interval between checks of all idle objects; 0s disables them',
     }),
@@ -28,14 +30,15 @@ const OPTIONS = {
       means: 'how long a workflow that replaces another waits before its first task',
     }),
     silence: setting(durationIn(), '2m', {
-      means: 'interval between checks that an object\'s workflow is still running',
+      means: "interval between checks that an object's workflow is still running",
     }),
     'lease-namespace': optional(text, {
       means: 'namespace of the Lease of the operator that this one replaces',
-      otherwise: 'the operator\'s default',
+      otherwise: "the operator's default",
     }),
     'unsealed-steering': setting(oneOf('Stop', 'All'), 'Stop', {
-      means: 'what a Temporal signal without a rescue object may do: cancel a flow (Stop), or also retry, skip and reset (All)',
+      means:
+        'what a Temporal signal without a rescue object may do: cancel a flow (Stop), or also retry, skip and reset (All)',
     }),
   }),
   ...WEBHOOK,

@@ -73,7 +73,8 @@ async function keepSweeping(options: SweepOptions, everyMs: number, signal: Abor
   setMaxListeners(0, signal);
   while (!signal.aborted) {
     await sweep(options, signal).catch((error: unknown) => {
-      if (!signal.aborted) options.log.warn({ err: error }, 'the sweep failed; retrying at the next interval');
+      if (!signal.aborted)
+        options.log.warn({ err: error }, 'the sweep failed; retrying at the next interval');
     });
     await pause(everyMs, signal);
   }

@@ -51,7 +51,11 @@ it.each([
   ['a path that escapes it', [{ name: '../x', text: 'x' }], 'escapes the archive with ".."'],
   ['a device', [{ name: 'x', type: 'character-device' as const }], 'is a device'],
   ['a pipe', [{ name: 'x', type: 'fifo' as const }], 'is a device, a pipe'],
-  ['a link that escapes it', [{ name: 'x', type: 'symlink' as const, linkname: '../../etc' }], 'escapes the archive or forms a loop'],
+  [
+    'a link that escapes it',
+    [{ name: 'x', type: 'symlink' as const, linkname: '../../etc' }],
+    'escapes the archive or forms a loop',
+  ],
   [
     'a file under a link',
     [

@@ -127,5 +127,5 @@ it('signals interrupt the engine instead of terminating the runner, and only the
   expect([...handlers.keys()]).toEqual(['SIGINT', 'SIGTERM', 'SIGHUP']);
   handlers.get('SIGTERM')!();
   handlers.get('SIGINT')!();
-  expect(interruption.cause()).toMatchObject({ by: 'outside', reason: "the runner received SIGTERM" });
+  expect(interruption.cause()).toMatchObject({ by: 'outside', reason: 'the runner received SIGTERM' });
 });

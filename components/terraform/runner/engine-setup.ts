@@ -32,8 +32,7 @@ export async function findEngine(context: Context): Promise<{ identity: EngineId
   if (wanted.digest !== undefined && wanted.digest !== digest) {
     throw new Refused({
       reason: 'EngineNotFound',
-      message:
-        `${engine.path} is ${engine.name} ${engine.version} with digest ${digest}; the plan can be applied only by the binary that created it, which has digest ${wanted.digest}`,
+      message: `${engine.path} is ${engine.name} ${engine.version} with digest ${digest}; the plan can be applied only by the binary that created it, which has digest ${wanted.digest}`,
     });
   }
   return { identity: { name: engine.name, version: engine.version, digest }, program: engine.path };

@@ -32,7 +32,7 @@ describe('the line reader on a growing file', () => {
     await writeFile(file, `${'x'.repeat(300_000)}\nnext\n`);
     const reader = createLineReader(file, 10);
     const lines = await reader.next(1, false);
-    expect(lines[0]).toBe("xxxxxxxxxx… (truncated: the line has 300000 bytes)\n");
+    expect(lines[0]).toBe('xxxxxxxxxx… (truncated: the line has 300000 bytes)\n');
     expect([...lines.slice(1), ...(await reader.next(1, false))]).toEqual(['next\n']);
     await reader.close();
   });
@@ -64,7 +64,7 @@ describe('the log sender', () => {
     await sender.close();
   });
 
-  it('resumes at the server\'s offset, whether it is ahead or behind', async () => {
+  it("resumes at the server's offset, whether it is ahead or behind", async () => {
     await writeFile(file, 'one\ntwo\nthree\n');
     const sender = createLogSender(file, secrets.redact);
     await sender.confirm(6);

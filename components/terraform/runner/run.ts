@@ -69,7 +69,10 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
     return 0;
   } catch (error) {
     if (!(error instanceof ServerAway)) throw error;
-    log.error({ err: error }, 'the state server was unavailable for too long; the undelivered data stays in the operation folder');
+    log.error(
+      { err: error },
+      'the state server was unavailable for too long; the undelivered data stays in the operation folder',
+    );
     return 1;
   } finally {
     await pulse.stop();

@@ -231,7 +231,9 @@ async function followApply(
  */
 async function stateBefore(orphan: Orphan): Promise<Awaited<ReturnType<typeof readStateInstances>>> {
   const path = `${orphan.paths.root}/before.json`;
-  await insist(orphan, 'the state from before the apply has not been fetched yet', () => orphan.client.fetchState(path));
+  await insist(orphan, 'the state from before the apply has not been fetched yet', () =>
+    orphan.client.fetchState(path),
+  );
   return readStateInstances(path);
 }
 

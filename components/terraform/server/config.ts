@@ -25,21 +25,23 @@ const account = valueType<string>('namespace/name', 'a service account, as NAMES
 const STORE = group('Store', {
   'store-dir': optional(path, {
     means: 'directory of the store, for a single server',
-    see: 'server.md#where-the-store-is',
+    see: 'terraform/server.md#storage',
   }),
   'store-url': optional(
     { ...text, placeholder: 'url' },
     {
       means:
         'database URL of the store, such as postgres://user:password@host/drover?sslmode=verify-full; set it with the environment variable, because other users can read command lines',
-      see: 'server.md#where-the-store-is',
+      see: 'terraform/server.md#storage',
     },
   ),
-  'store-connections': setting(count({ max: 200 }), '10', { means: 'maximum number of database connections' }),
+  'store-connections': setting(count({ max: 200 }), '10', {
+    means: 'maximum number of database connections',
+  }),
   'store-keys': optional(path, {
     means:
       'directory of the keys that encrypt the store and sign tokens; without them, all stored data is lost',
-    see: 'server.md#keys',
+    see: 'terraform/server.md#keys',
   }),
 });
 
@@ -53,12 +55,15 @@ const LISTENER = group('Listener', {
   'bridge-account': optional(account, {
     means:
       'service account whose pods authenticate as the bridge, with a projected token for the audience drover-server',
-    see: 'server.md#tokens',
+    see: 'terraform/server.md#tokens',
   }),
-  'worker-account': optional(account, { means: 'service account whose pods authenticate as the worker, in the same way', see: 'server.md#tokens' }),
+  'worker-account': optional(account, {
+    means: 'service account whose pods authenticate as the worker, in the same way',
+    see: 'terraform/server.md#tokens',
+  }),
   'token-for': optional(bearer, {
     means: 'print a token for the bridge, the worker or a pool, and exit',
-    see: 'server.md#tokens',
+    see: 'terraform/server.md#tokens',
   }),
 });
 
@@ -68,14 +73,16 @@ const PUBLIC = group('Public listener', {
     {
       means:
         'URL at which run tasks reach the public listener, such as https://tasks.example.org; if unset, no run tasks are called',
-      see: 'server.md#run-tasks',
+      see: 'terraform/server.md#run-tasks',
     },
   ),
   'public-host': setting(host, '127.0.0.1', {
     means: 'address of the public listener; a non-loopback address requires a certificate',
   }),
   'public-port': setting(port, '8445', { means: 'port of the public listener' }),
-  'public-tls-cert': optional(path, { means: 'TLS certificate file of the public listener; reloaded every minute' }),
+  'public-tls-cert': optional(path, {
+    means: 'TLS certificate file of the public listener; reloaded every minute',
+  }),
   'public-tls-key': optional(path, { means: 'TLS private key file of the public listener' }),
 });
 
@@ -145,5 +152,7 @@ function checkPublicUrl(written: string | undefined): string[] {
     url.pathname === '/';
   return isGood
     ? []
-    : [`--public-url ${written} must be https://HOST, without a path; http is allowed only on loopback, because requests carry tokens`];
+    : [
+        `--public-url ${written} must be https://HOST, without a path; http is allowed only on loopback, because requests carry tokens`,
+      ];
 }

@@ -44,7 +44,7 @@ export async function openStore(
     const backend = await openPostgresBackend({
       url,
       connections,
-      onTrouble: (error) => log.warn({ err: error }, 'lost a connection to the store\'s database'),
+      onTrouble: (error) => log.warn({ err: error }, "lost a connection to the store's database"),
     });
     return { backend, lost: new Promise<never>(() => undefined) };
   };

@@ -58,9 +58,9 @@ it('skips a configured path that is not an engine, and gives the reason [T2.4]',
   env.DROVER_ENGINES = [join(folder, 'absent'), text, other].join(':');
   const { passedOver } = await findEngines(env);
   expect(passedOver).toEqual([
-    { path: join(folder, 'absent'), reason: "it does not exist" },
-    { path: text, reason: "it is not executable" },
-    { path: other, reason: "it does not report a Terraform or OpenTofu version" },
+    { path: join(folder, 'absent'), reason: 'it does not exist' },
+    { path: text, reason: 'it is not executable' },
+    { path: other, reason: 'it does not report a Terraform or OpenTofu version' },
   ]);
 });
 

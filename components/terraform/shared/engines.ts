@@ -53,7 +53,8 @@ export async function findEngines(
     if (seen.has(real)) continue;
     seen.add(real);
     const told = await askVersion(path, env);
-    if (told === undefined) passedOver.push({ path, reason: 'it does not report a Terraform or OpenTofu version' });
+    if (told === undefined)
+      passedOver.push({ path, reason: 'it does not report a Terraform or OpenTofu version' });
     else engines.push({ ...told, path, source });
   }
   return { engines, passedOver };

@@ -120,7 +120,8 @@ export async function openServerRequests(options: {
     read: (answer: IncomingMessage) => Promise<T>,
   ): Promise<T> {
     // Prevent path traversal: a crafted ID must not reach another path that this token can read.
-    if (CLIMBS.test(what.path)) throw new ServerRefused(400, 'BadRequest', `${what.path} is not a valid path`);
+    if (CLIMBS.test(what.path))
+      throw new ServerRefused(400, 'BadRequest', `${what.path} is not a valid path`);
     try {
       const answer = await open(what, send);
       const status = answer.statusCode ?? 0;

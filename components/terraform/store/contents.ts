@@ -53,7 +53,9 @@ export function createContents(backend: Backend, seals: Seals): Contents {
       }
       // Decryption authenticates each chunk. The digest proves that this is the content that the record refers to.
       if (hash.digest('hex') !== digest)
-        throw new StoreDamaged(`the content ${blob} is authentic but does not match the digest in its record`);
+        throw new StoreDamaged(
+          `the content ${blob} is authentic but does not match the digest in its record`,
+        );
     },
     discard: (workspace, { blob }) => backend.deleteBlob(workspace, blob).catch(() => undefined),
   };

@@ -260,7 +260,10 @@ const ended = (row: TaskRow, status: TaskEnd, message: string, endedAt: string):
 function answered(row: TaskRow, said: Callback, at: string): TaskRow {
   if (row.isVerdict === true) {
     if (isSame(row, said)) return row;
-    throw new StoreRefused('OtherResult', `task result ${row.id} is already ${row.status} and cannot be changed`);
+    throw new StoreRefused(
+      'OtherResult',
+      `task result ${row.id} is already ${row.status} and cannot be changed`,
+    );
   }
   if (isFinal(row))
     throw new StoreRefused('StageOver', `task result ${row.id} has ended: ${row.message ?? row.status}`);

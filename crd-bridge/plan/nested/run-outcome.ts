@@ -37,7 +37,9 @@ export function runWaiting(
   const words = [
     `${runName(run)} is ${status?.phase ?? 'pending'} (${status?.stage ?? 'pending'})`,
     progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
-    isAsking ? `it is waiting for ${approversOf(run, workspace)}: drover tf approve ${run.metadata.name}` : '',
+    isAsking
+      ? `it is waiting for ${approversOf(run, workspace)}: drover tf approve ${run.metadata.name}`
+      : '',
     stop && isApplying ? 'cancelling does not interrupt an apply; waiting for it to finish' : '',
   ];
   return { kind: 'waiting', run: runRef(run), message: words.filter((part) => part !== '').join('; ') };

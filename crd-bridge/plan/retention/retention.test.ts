@@ -160,9 +160,12 @@ describe('retention keeps executions that are still needed [S5.29]', () => {
     expect(names(four, { ...none, status: { executionHistory: [row] } })).toEqual(['b', 'c', 'd']);
   });
 
-  it.each(['Declared', 'StopUnconfirmed', 'Foreign'] as const)('keeps an execution that is marked %s', (kept) => {
-    expect(names([ended('a', 1, { stub: { kept } }), ended('b', 2)], none)).toEqual(['b']);
-  });
+  it.each(['Declared', 'StopUnconfirmed', 'Foreign'] as const)(
+    'keeps an execution that is marked %s',
+    (kept) => {
+      expect(names([ended('a', 1, { stub: { kept } }), ended('b', 2)], none)).toEqual(['b']);
+    },
+  );
 
   it('removes a nested execution with its parent, and keeps the parent while the nested one is needed', () => {
     const part = (more: Case = {}) => ended('part', 1, { owner: 'a', ...more, spec: { planRef: 'q' } });

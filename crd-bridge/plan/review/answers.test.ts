@@ -86,7 +86,7 @@ describe('an answer to an approval', () => {
     });
     expect(review({ [approve]: '' }, { user: 'alice', groups: ['ops'] })).toHaveProperty('refused');
     expect(review({ [approve]: '' }, { phase: 'Succeeded' })).toEqual({
-      refused: "no action of this execution is waiting for approval",
+      refused: 'no action of this execution is waiting for approval',
     });
     expect(review({ [approve]: '1/0/0' })).toHaveProperty('refused');
     expect(review({ [approve]: '', [reject]: '' })).toHaveProperty('refused');

@@ -204,7 +204,7 @@ async function checkBusy(
     // The holder's state cannot be determined now. The start checks it again.
     deps.dr.log.warn(
       { ...fieldsOfHolder(plan, holder), err: error },
-      'could not determine the state of a plan\'s lock holder',
+      "could not determine the state of a plan's lock holder",
     );
     return undefined;
   }

@@ -72,7 +72,12 @@ describe('the original of a restored copy', () => {
     ['is unknown without a run', stamped(UID), undefined, undefined],
     ['is unknown if the stamp is not a uid', stamped('11111111'), ran('11111111'), undefined],
     ['is unknown without a stamp', {}, ran('11111111'), undefined],
-    ['is undefined if the execution has its own stamp', { ...stamped(UID), uid: UID }, ran('11111111'), undefined],
+    [
+      'is undefined if the execution has its own stamp',
+      { ...stamped(UID), uid: UID },
+      ran('11111111'),
+      undefined,
+    ],
   ])('%s [S5.60]', (_, metadata, status, origin) => {
     expect(originOf(execution({ metadata, status }))).toBe(origin);
   });

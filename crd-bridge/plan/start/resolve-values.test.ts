@@ -99,13 +99,16 @@ it.each([
   ['First', 'a'],
   ['Last', 'c'],
   ['Single', /there are 3: a, b, c/],
-])('applies select %s to several objects, ordered by age and then by name [S1.23]', async (select, chosen) => {
-  const old = '2025-01-01T00:00:00Z';
-  const { context } = cluster([site('c', 'c'), site('a', 'a', old), site('b', 'b', old)]);
-  const params = resolveValues(
-    snapshotOf({ execution: [from('x', { labelSelector: 'of=site', select })] }),
-    context,
-  ).then((snapshot) => snapshot.params);
-  if (typeof chosen === 'string') expect(await params).toEqual([{ name: 'x', value: chosen }]);
-  else await expect(params).rejects.toThrow(chosen);
-});
+])(
+  'applies select %s to several objects, ordered by age and then by name [S1.23]',
+  async (select, chosen) => {
+    const old = '2025-01-01T00:00:00Z';
+    const { context } = cluster([site('c', 'c'), site('a', 'a', old), site('b', 'b', old)]);
+    const params = resolveValues(
+      snapshotOf({ execution: [from('x', { labelSelector: 'of=site', select })] }),
+      context,
+    ).then((snapshot) => snapshot.params);
+    if (typeof chosen === 'string') expect(await params).toEqual([{ name: 'x', value: chosen }]);
+    else await expect(params).rejects.toThrow(chosen);
+  },
+);

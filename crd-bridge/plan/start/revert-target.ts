@@ -124,8 +124,7 @@ export function checkNewest(
 }
 
 const PRESENT = 'ran later and has not been reverted';
-const DELETED =
-  'ran later and was not reverted, but it has been deleted and can no longer be reverted';
+const DELETED = 'ran later and was not reverted, but it has been deleted and can no longer be reverted';
 
 const notNewest = (name: string, why: string): Refusal => ({
   reason: 'NotNewest',

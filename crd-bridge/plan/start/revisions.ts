@@ -30,7 +30,9 @@ export async function keepRevision(writes: RevisionWrites, revision: Revision): 
   for (let attempt = 1; attempt <= KEEP_ATTEMPTS; attempt += 1) {
     if ((await create(writes, revision)) || (await renew(writes, revision)) === 'kept') return;
   }
-  throw new Error(`ControllerRevision ${revision.metadata.name} was deleted again after every attempt to store it`);
+  throw new Error(
+    `ControllerRevision ${revision.metadata.name} was deleted again after every attempt to store it`,
+  );
 }
 
 /** @returns false if a revision with this name exists */

@@ -81,5 +81,7 @@ async function readPart(
   const key = { ...REVISION_TYPE, namespace, name: snapshotPartName(name, index) };
   const revision = await kube.get<Revision>(key);
   if (revision !== undefined) return revision.data;
-  throw new Error(`ControllerRevision ${namespace}/${key.name}, which stores the run's snapshot, does not exist`);
+  throw new Error(
+    `ControllerRevision ${namespace}/${key.name}, which stores the run's snapshot, does not exist`,
+  );
 }

@@ -78,7 +78,7 @@ const ACTION = {} as Unfinished['actions'][number];
 describe('the stages of an externally ended run', () => {
   it('get two minutes to cancel themselves, and are then terminated [S5.59]', async () => {
     const { world, look } = temporal({ 'id/s0': { state: 'Running' } });
-    expect(await look(119)).toEqual({ kind: 'acting', message: "stages that are still running: id/s0" });
+    expect(await look(119)).toEqual({ kind: 'acting', message: 'stages that are still running: id/s0' });
     expect(world.terminated).toEqual([]);
     expect(await look(120)).toMatchObject({ kind: 'acting' });
     expect(world.terminated).toEqual(['id/s0']);
@@ -86,8 +86,14 @@ describe('the stages of an externally ended run', () => {
   });
 
   it.each([
-    ['their workflow task keeps failing', { failing: { workflowId: 'id/s0', since: new Date(CLOSED), message: 'x' } }],
-    ['no worker picks them up', { waiting: { what: 'workflow' as const, since: new Date(CLOSED - 30 * SECOND) } }],
+    [
+      'their workflow task keeps failing',
+      { failing: { workflowId: 'id/s0', since: new Date(CLOSED), message: 'x' } },
+    ],
+    [
+      'no worker picks them up',
+      { waiting: { what: 'workflow' as const, since: new Date(CLOSED - 30 * SECOND) } },
+    ],
   ])('are terminated immediately if %s', async (_, state) => {
     const { world, look } = temporal({ 'id/s0': { state: 'Running', ...state } });
     await look(0);
@@ -143,7 +149,7 @@ describe('the stages of an externally ended run', () => {
     expect(await look(30)).toMatchObject({
       kind: 'over',
       stages: [{ index: 0, settled: [] }],
-      unsettled: ["no worker is available to settle the interrupted actions of \"id/s0\""],
+      unsettled: ['no worker is available to settle the interrupted actions of "id/s0"'],
     });
     // Workers that are running but busy will pick it up eventually.
     world.settlement = { kind: 'open', isAnswered: true, waiting };

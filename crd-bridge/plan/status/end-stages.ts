@@ -133,7 +133,10 @@ async function settle(deps: EndStagesDeps, { workflowId, runId }: TornStage, now
     case 'open': {
       const waitedMs = look.waiting === undefined ? 0 : now - look.waiting.since.getTime();
       if (!look.isAnswered && waitedMs >= taskWaitMs)
-        return { kind: 'unsettled', message: `no worker is available to settle the interrupted actions of "${workflowId}"` };
+        return {
+          kind: 'unsettled',
+          message: `no worker is available to settle the interrupted actions of "${workflowId}"`,
+        };
       const waitsFor = look.waitsFor === undefined ? '' : `: ${look.waitsFor}`;
       return { kind: 'waiting', message: `${settlingOf(workflowId)}${waitsFor}` };
     }
@@ -156,7 +159,8 @@ const isSettlementOf = async (
   input.runId === runId &&
   (await sealer.verify('settlement', sealedSettlement(input), input.seal)).kind === 'sealed';
 
-const settlingOf = (workflowId: string): string => `the settlement of the interrupted actions of "${workflowId}"`;
+const settlingOf = (workflowId: string): string =>
+  `the settlement of the interrupted actions of "${workflowId}"`;
 
 /** Builds the status update for a stage whose own details are lost. */
 function interrupted(index: number, known: StageStatus, at: string): StageUpdate {

@@ -158,7 +158,10 @@ export function createFinalizerSweep(
       try {
         await letGo(deps, execution, { ...(after !== undefined && { after }) });
       } catch (error) {
-        log.warn({ ...fieldsOf(execution), err: error }, 'could not remove the finalizer of a finished execution');
+        log.warn(
+          { ...fieldsOf(execution), err: error },
+          'could not remove the finalizer of a finished execution',
+        );
       }
       await pause(options.paceMs, signal);
     }

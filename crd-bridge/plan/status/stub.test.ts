@@ -80,8 +80,16 @@ it('records that actions were undone', () => {
 describe('protection from automatic removal', () => {
   const apply = { operation: 'Apply', manager: 'flux', fieldsV1: {} };
   it.each<[string, DRPlanExecution, KeptFor | undefined]>([
-    ['does not apply to an execution that was simply created', execution('Failed', { managedFields: [{ operation: 'Update' }] }), undefined],
-    ['applies to an execution from server-side apply', execution('Failed', { managedFields: [apply] }), 'Declared'],
+    [
+      'does not apply to an execution that was simply created',
+      execution('Failed', { managedFields: [{ operation: 'Update' }] }),
+      undefined,
+    ],
+    [
+      'applies to an execution from server-side apply',
+      execution('Failed', { managedFields: [apply] }),
+      'Declared',
+    ],
     [
       'does not apply if only the status was applied',
       execution('Failed', { managedFields: [{ ...apply, subresource: 'status' }] }),
@@ -106,7 +114,11 @@ describe('protection from automatic removal', () => {
       ),
       'StopUnconfirmed',
     ],
-    ['applies to an execution of another controller', execution('Succeeded', {}, { conditions: [] }), 'Foreign'],
+    [
+      'applies to an execution of another controller',
+      execution('Succeeded', {}, { conditions: [] }),
+      'Foreign',
+    ],
   ])('%s', (_, object, kept) => {
     expect(trimExecution(object).stub?.kept).toBe(kept);
   });

@@ -15,7 +15,10 @@ export function unfinishedActivity({
     async unfinished({ workflowId, runId, run }) {
       if (run !== undefined) await vouching.run(run);
       if (!vouching.ownsStage(workflowId))
-        throw ApplicationFailure.nonRetryable(`"${workflowId}" is not a stage of the calling workflow`, 'NotSealed');
+        throw ApplicationFailure.nonRetryable(
+          `"${workflowId}" is not a stage of the calling workflow`,
+          'NotSealed',
+        );
       const stage =
         run?.workflowId === undefined
           ? { workflowId, runId }

@@ -42,7 +42,7 @@ describe('an approval or rejection of a plan [T6.5]', () => {
     expect(reasonOf(approve, { user: 'bob', groups: [] }, plan({ approval }))).toBeUndefined();
     expect(judgeAnswer(approve, { user: 'eve', groups: [] }, plan({ approval }))).toEqual({
       reason: 'NotApprover',
-      message: "eve is not an approver of this workspace; approvers: bob, group leads",
+      message: 'eve is not an approver of this workspace; approvers: bob, group leads',
     });
     expect(reasonOf(approve, alice, plan({ approval: { approvers: {} } }))).toBe('NotApprover');
   });
@@ -57,7 +57,7 @@ describe('an approval or rejection of a plan [T6.5]', () => {
     const acks = acksFor({ changed: ['variables'], inDoubt: ['a.b', 'a.c', 'a.d', 'a.e'] });
     const judged = judgeAnswer({ ...approve, acknowledged: ['InDoubt'] }, alice, plan({ acks }));
     expect(judged?.reason).toBe('Acknowledge');
-    expect(judged?.message).toContain('the workspace\'s variables changed');
+    expect(judged?.message).toContain("the workspace's variables changed");
     expect(judged?.message).toContain('a1b2c3d4e5f6 ack=WorkspaceChanged,InDoubt');
     const whole = { ...approve, acknowledged: ['InDoubt' as const, 'WorkspaceChanged' as const] };
     expect(reasonOf(whole, alice, plan({ acks }))).toBeUndefined();
@@ -115,7 +115,7 @@ it('reads the changes in doubt from the workspace, regardless of what the run re
   expect(acks[0]?.why).not.toContain('a.c');
 });
 
-it('a workspace counts as changed if the plan\'s inputs differ, but not its approval settings [T6.5]', () => {
+it("a workspace counts as changed if the plan's inputs differ, but not its approval settings [T6.5]", () => {
   const spec = { configuration: { files: { 'a.tf': '' } }, variables: [{ key: 'a', value: '1' }] };
   expect(changedSince(spec, { ...spec, approval: { quorum: 2 }, locked: true })).toEqual([]);
   expect(

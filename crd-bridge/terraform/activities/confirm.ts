@@ -90,7 +90,7 @@ const ALONE: readonly string[] = ['cancel', 'kill', 'release'];
 const RUN_CLOSED: Refusal = {
   reason: 'RunClosed',
   message:
-    'the run\'s workflow has closed, so the run can only be interrupted, killed or released; create a new run',
+    "the run's workflow has closed, so the run can only be interrupted, killed or released; create a new run",
 };
 
 /**
@@ -128,7 +128,9 @@ function carryOut(asked: Asked, request: IacRequest): Promise<ConfirmedRequest> 
     case 'release':
       return release(asked, request.reason);
     case 'resolve':
-      return Promise.resolve(refused({ reason: 'BadRequest', message: 'resolve applies only to workspaces' }));
+      return Promise.resolve(
+        refused({ reason: 'BadRequest', message: 'resolve applies only to workspaces' }),
+      );
   }
 }
 

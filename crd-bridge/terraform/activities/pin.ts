@@ -93,7 +93,9 @@ async function checkRun(deps: IacDeps, run: CachedRun): Promise<Refusal | undefi
     case 'admitted':
       return undefined;
     case 'unknownKey':
-      throw new Error(`the stamp of run ${metadata.name} was signed with key "${stamp.keyId}", which is not in the keyring yet`);
+      throw new Error(
+        `the stamp of run ${metadata.name} was signed with key "${stamp.keyId}", which is not in the keyring yet`,
+      );
     case 'copy':
     case 'refused':
       return stamp.refusal;

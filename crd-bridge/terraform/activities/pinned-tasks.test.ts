@@ -25,7 +25,7 @@ describe('tasks of a run [T1.4]', () => {
     task('base', 'private'),
   ];
 
-  it('are the workspace\'s entries plus all global tasks', () => {
+  it("are the workspace's entries plus all global tasks", () => {
     expect(
       tasks({ runTasks: [entry('cost', { enforcementLevel: 'mandatory' })] }, { own, platform }),
     ).toEqual(['app/cost mandatory', 'app/lint advisory', 'base/policy mandatory', 'base/hint advisory']);

@@ -47,7 +47,10 @@ export function createWorkspaceActivities(
     const { namespace, name, uid } = said.object;
     const workspace = await liveWorkspace(deps, namespace, name);
     if (workspace?.metadata.uid !== uid || workspace === undefined)
-      throw ApplicationFailure.nonRetryable(`workspace ${namespace}/${name} no longer exists`, 'WorkspaceGone');
+      throw ApplicationFailure.nonRetryable(
+        `workspace ${namespace}/${name} no longer exists`,
+        'WorkspaceGone',
+      );
     if (deps.server === undefined) throw ApplicationFailure.retryable(NO_SERVER.message, NO_SERVER.reason);
     return { workspace, content: said.update.content, server: deps.server };
   }

@@ -107,7 +107,8 @@ async function checkTask(deps: IacDeps, task: RunTask): Promise<Looked | undefin
     if (publicUrl === undefined) {
       return {
         reason: 'NoPublicUrl',
-        message: 'drover-server has no public URL, so the task cannot send its result; set --public-url (DROVER_PUBLIC_URL)',
+        message:
+          'drover-server has no public URL, so the task cannot send its result; set --public-url (DROVER_PUBLIC_URL)',
       };
     }
   } catch (error) {

@@ -64,7 +64,7 @@ export function createRunKind(deps: IacDeps): RunKind<CachedRun> {
       if (waits < WORKER_WAIT_MS) return undefined;
       await holdRun(deps, run, {
         reason: 'NoWorker',
-        message: 'no worker is picking up the run\'s tasks; check the workers',
+        message: "no worker is picking up the run's tasks; check the workers",
       });
       return undefined;
     },

@@ -38,7 +38,9 @@ describe('deleting a workspace [T3.7]', () => {
     mayNotGo({ runIndex: index(...runs) }, of, found === undefined ? {} : { slot: found })?.message;
 
   it('is blocked while a run is active, the state has resources, or the state is unknown', () => {
-    expect(reasonOf(workspace(), slot(), run('r', { phase: 'running' }))).toContain('run "r" has not finished');
+    expect(reasonOf(workspace(), slot(), run('r', { phase: 'running' }))).toContain(
+      'run "r" has not finished',
+    );
     expect(reasonOf(workspace(), slot({ state: state(7) }))).toContain('has 3 resources');
     expect(reasonOf(workspace(), undefined)).toContain('cannot determine');
   });
@@ -51,7 +53,7 @@ describe('deleting a workspace [T3.7]', () => {
   });
 });
 
-describe('a store that is behind the workspace\'s status [T9.5]', () => {
+describe("a store that is behind the workspace's status [T9.5]", () => {
   const shown = { stateVersion: { serial: 7, lineage: 'l', turn: 4 } };
 
   it('is detected by a lower serial, a lower turn or a missing state', () => {

@@ -57,8 +57,7 @@ export function desiredOf(
   };
 }
 
-export const lockReason = ({ lockReason: reason }: Workspace['spec']): string =>
-  reason ?? 'no reason given';
+export const lockReason = ({ lockReason: reason }: Workspace['spec']): string => reason ?? 'no reason given';
 
 /** Parses a duration from a spec into milliseconds. */
 export const msOf = (text: string | undefined, byDefault: string): number =>

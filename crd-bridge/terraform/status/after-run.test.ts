@@ -45,7 +45,7 @@ it('changes stay in doubt when the reconcile run adds more [T8.9]', () => {
 });
 
 describe('workspace drift [T13.3]', () => {
-  it('is set from a check\'s findings, with a digest that does not depend on their order', () => {
+  it("is set from a check's findings, with a digest that does not depend on their order", () => {
     const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b', 'a.c']) });
     expect(found?.drift).toMatchObject({
       hasDrift: true,

@@ -53,7 +53,7 @@ describe('conditions of a run [T4.2]', () => {
     ).toBe('False Rejected');
   });
 
-  it('show whether the apply\'s state is saved', () => {
+  it("show whether the apply's state is saved", () => {
     expect(conditions({ stateSaved: false }).StateSaved).toBe('False Saving');
     expect(conditions({ stateSaved: false }, { stateSaved: true }).StateSaved).toBe('True Saved');
   });

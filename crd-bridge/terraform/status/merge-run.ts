@@ -146,14 +146,9 @@ function conditionsOf(status: TerraformRunStatus, update: TfRunUpdate, { now, ge
   }
   if (update.stateSaved !== undefined) {
     if (update.stateSaved)
-      set('StateSaved', 'True', 'Saved', 'the state from the apply is now the workspace\'s latest state');
+      set('StateSaved', 'True', 'Saved', "the state from the apply is now the workspace's latest state");
     else
-      set(
-        'StateSaved',
-        'False',
-        'Saving',
-        'saving the state from the apply as the workspace\'s latest state',
-      );
+      set('StateSaved', 'False', 'Saving', "saving the state from the apply as the workspace's latest state");
   }
   return conditions;
 }

@@ -92,13 +92,19 @@ export function createRunMirror(
     mirror: (said) => {
       const read = contentOf(said);
       if (isEnd(read.update.progress?.phase))
-        throw ApplicationFailure.nonRetryable(`a non-final update of ${said.object.name} has a final phase`, 'NotSealed');
+        throw ApplicationFailure.nonRetryable(
+          `a non-final update of ${said.object.name} has a final phase`,
+          'NotSealed',
+        );
       return batch(keyOf(said), read);
     },
     async finish(said) {
       const read = contentOf(said);
       if (!isEnd(read.update.progress?.phase))
-        throw ApplicationFailure.nonRetryable(`the final update of ${said.object.name} has no final phase`, 'NotSealed');
+        throw ApplicationFailure.nonRetryable(
+          `the final update of ${said.object.name} has no final phase`,
+          'NotSealed',
+        );
       const run = await mutex.run(keyOf(said), () => write([read], true));
       await (run === undefined ? options.gone(said.object) : options.ended(run));
     },

@@ -9,7 +9,7 @@ import type { IacServer } from '../server.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { endRun, holdRun, type RunEnd } from './write-run.js';
 
-const WHY = 'the run\'s workflow has closed and its workspace no longer exists';
+const WHY = "the run's workflow has closed and its workspace no longer exists";
 
 /**
  * Stops the run's plans, waits for an apply in progress, releases the slot and ends the run. The final status is

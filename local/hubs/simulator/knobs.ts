@@ -8,7 +8,7 @@ export const KNOBS = {
   notice: 'the klusterlet notices that its hub rejects it',
   reconnect: 'the klusterlet reaches another hub',
   apply: 'the klusterlet applies its first ManifestWork from the other hub',
-  secure: 'the klusterlet switches to the other hub\'s own credential',
+  secure: "the klusterlet switches to the other hub's own credential",
   return: 'the klusterlet reaches its own hub again',
   available: 'the cluster reports itself Available',
   token: 'on a hub: the token of a ManagedServiceAccount is issued',

@@ -187,7 +187,7 @@ planNamespaces:
       '- monitoring.podMonitor and monitoring.serviceMonitor are both enabled: every component would be scraped twice',
       '- tracing.headersSecret is set, but has no effect while tracing is disabled',
       '- monitoring.exemplars is true, but tracing is disabled: set tracing.endpoint',
-      '- networkPolicy.enabled is true, but networkPolicy.clusterRanges is empty: list the cluster\'s pod and Service CIDRs',
+      "- networkPolicy.enabled is true, but networkPolicy.clusterRanges is empty: list the cluster's pod and Service CIDRs",
       '- planNamespaces lists "drover-system", which is Drover\'s own namespace and holds its keys',
       '- planNamespaces lists "shop" twice: merge the entries',
       '- planNamespaces: the operator ServiceAccount "ci" has no namespace: set its namespace field',

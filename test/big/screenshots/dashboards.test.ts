@@ -89,29 +89,26 @@ async function picture(name: string, url: string, height: number): Promise<void>
   expect((await stat(file)).size, 'the screenshot must not be blank').toBeGreaterThan(50_000);
 }
 
-it.each(DASHBOARDS)(
-  '$title: each panel has distinctly named series or a no-data text',
-  async ({ uid }) => {
-    const shipped = JSON.parse(await readFile(`deploy/observability/dashboards/${uid}.json`, 'utf8')) as {
-      panels: Panel[];
-    };
-    const panels = await Promise.all(shipped.panels.map(withLines));
-    for (const { title, fieldConfig, lines } of panels) {
-      if (fieldConfig === undefined) continue;
-      const names = lines.map(({ name }) => name);
-      if (fieldConfig.defaults.noValue === undefined) expect.soft(names, title).not.toEqual([]);
-      expect
-        .soft(
-          names.filter((name, index) => name.includes('<no ') || names.indexOf(name) < index),
-          title,
-        )
-        .toEqual([]);
-    }
-    await writeFile(join(folder, 'panels.js'), `const PANELS = ${JSON.stringify(panels)};`);
-    const rows = Math.max(...panels.map(({ gridPos: { y, h } }) => y + h));
-    await picture(uid, pathToFileURL(join(folder, 'dashboard.html')).href, (rows + 3) * ROW_PIXELS);
-  },
-);
+it.each(DASHBOARDS)('$title: each panel has distinctly named series or a no-data text', async ({ uid }) => {
+  const shipped = JSON.parse(await readFile(`deploy/observability/dashboards/${uid}.json`, 'utf8')) as {
+    panels: Panel[];
+  };
+  const panels = await Promise.all(shipped.panels.map(withLines));
+  for (const { title, fieldConfig, lines } of panels) {
+    if (fieldConfig === undefined) continue;
+    const names = lines.map(({ name }) => name);
+    if (fieldConfig.defaults.noValue === undefined) expect.soft(names, title).not.toEqual([]);
+    expect
+      .soft(
+        names.filter((name, index) => name.includes('<no ') || names.indexOf(name) < index),
+        title,
+      )
+      .toEqual([]);
+  }
+  await writeFile(join(folder, 'panels.js'), `const PANELS = ${JSON.stringify(panels)};`);
+  const rows = Math.max(...panels.map(({ gridPos: { y, h } }) => y + h));
+  await picture(uid, pathToFileURL(join(folder, 'dashboard.html')).href, (rows + 3) * ROW_PIXELS);
+});
 
 it('every alert can be evaluated on the exported metrics, and none fires while the components are healthy', async () => {
   const { data } = (await (await fetch(`${prometheus.url}/api/v1/rules`)).json()) as {

@@ -128,13 +128,13 @@ describe('screenshots', () => {
     expect(tree).toMatch(/warm-up/);
   });
 
-  it('show that run in Temporal\'s Web UI, at the URL that describe prints', async () => {
+  it("show that run in Temporal's Web UI, at the URL that describe prints", async () => {
     const { stdout } = await run(join(root, 'bin', 'drover'), ['describe', 'move-web-1']);
     const [address = ''] = /http:\S+\/workflows\/\S+/.exec(stdout) ?? [];
     await picture('web-ui-run.png', address, { width: 1280, height: 900 });
   });
 
-  it('show an operator\'s flows: a bootstrap, its tasks in the Web UI, and a stuck flow', async () => {
+  it("show an operator's flows: a bootstrap, its tasks in the Web UI, and a stuck flow", async () => {
     const stand = await openStand(oceanbase, {
       dataDir: join(root, '.drover'),
       operator: await oceanbaseOperator(),

@@ -47,7 +47,9 @@ export async function shown(
     if (kept === undefined && options.when?.(textOf(terminal)) === true) kept = pageOf(terminal, command);
   }
   if (options.when !== undefined && kept === undefined)
-    throw new Error(`${command} never showed the expected output; the final screen was:\n${textOf(terminal)}`);
+    throw new Error(
+      `${command} never showed the expected output; the final screen was:\n${textOf(terminal)}`,
+    );
   return kept ?? pageOf(terminal, command);
 }
 

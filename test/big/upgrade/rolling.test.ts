@@ -94,7 +94,9 @@ async function expectStruck(journeys: readonly Journey[], to: Build): Promise<vo
     }),
   );
   const carriedOn = builds.filter((build) => build.startsWith(`${to.version}-`));
-  tell(`${carriedOn.length} of ${early.length} runs that started on the previous build finished on ${to.version}`);
+  tell(
+    `${carriedOn.length} of ${early.length} runs that started on the previous build finished on ${to.version}`,
+  );
   expect(carriedOn.length).toBeGreaterThan(0);
 }
 
@@ -114,13 +116,19 @@ describe('a rolling update of all components during 50 runs', () => {
     expectWhole(await roll(await next(), here));
   });
 
-  it.skipIf(revision === undefined)('loses, repeats and stalls nothing in an upgrade from an older commit', async () => {
-    const from = await older();
-    expectWhole(await roll(from, here));
-  });
+  it.skipIf(revision === undefined)(
+    'loses, repeats and stalls nothing in an upgrade from an older commit',
+    async () => {
+      const from = await older();
+      expectWhole(await roll(from, here));
+    },
+  );
 
-  it.skipIf(revision === undefined)('loses, repeats and stalls nothing in a downgrade to an older commit', async () => {
-    const to = await older();
-    expectWhole(await roll(here, to));
-  });
+  it.skipIf(revision === undefined)(
+    'loses, repeats and stalls nothing in a downgrade to an older commit',
+    async () => {
+      const to = await older();
+      expectWhole(await roll(here, to));
+    },
+  );
 });

@@ -60,7 +60,7 @@ describe('a successful migration', () => {
     expect(await auditWorld(world, outcome)).toEqual([]);
   });
 
-  it('carries over the user\'s settings, in as many parcels as needed [M3.2] [M3.3] [M11.5]', async () => {
+  it("carries over the user's settings, in as many parcels as needed [M3.2] [M3.3] [M11.5]", async () => {
     const world = await createWorld({ a: {}, b: {} });
     const note = 'x'.repeat(100_000);
     for (const name of world.names)
@@ -186,7 +186,8 @@ describe('Rollbacking', () => {
   it('deletes nothing on the source when the target reports only errors (restart fault 8) [M4.1] [M4.3]', async () => {
     const world = await createWorld(many(3, 'c', LOST));
     const outcome = await runEpoch(world, {
-      attempt: ({ step }, work) => (step === 'awaitProven' ? Promise.reject(new Error('injected error')) : work()),
+      attempt: ({ step }, work) =>
+        step === 'awaitProven' ? Promise.reject(new Error('injected error')) : work(),
     });
     expect(outcome.phases).not.toContain('Cleaning');
     expect(resultsOf(outcome)).toEqual(many(3, 'c', 'RolledBack'));
@@ -315,15 +316,18 @@ describe('Rollbacking', () => {
     ['annotateClusters', 'Initializing'],
     ['applyParcel', 'Deploying'],
     ['flipPrepared', 'Registering'],
-  ] as const)('a cancellation before %s ends %s and restores the original state [M6.1]', async (at, stage) => {
-    const world = await createWorld({ a: {} });
-    const outcome = await runEpoch(world, { before: (step, { cancel }) => void (step === at && cancel()) });
-    expect([outcome.stages[stage]?.reason, ...(await auditWorld(world, outcome))]).toEqual(['Cancelled']);
-  });
+  ] as const)(
+    'a cancellation before %s ends %s and restores the original state [M6.1]',
+    async (at, stage) => {
+      const world = await createWorld({ a: {} });
+      const outcome = await runEpoch(world, { before: (step, { cancel }) => void (step === at && cancel()) });
+      expect([outcome.stages[stage]?.reason, ...(await auditWorld(world, outcome))]).toEqual(['Cancelled']);
+    },
+  );
 });
 
 describe('Cleaning', () => {
-  it('keeps the credential and the source\'s objects while a cluster is not secured [M5.4] [M6.4]', async () => {
+  it("keeps the credential and the source's objects while a cluster is not secured [M5.4] [M6.4]", async () => {
     const world = await createWorld({ a: { secure: 'never' } });
     const first = await runEpoch(world);
     expect(first).toMatchObject({
@@ -338,7 +342,7 @@ describe('Cleaning', () => {
     expect(await auditWorld(world, await runEpoch(world, { after: first, operation: 'Clean' }))).toEqual([]);
   });
 
-  it('waits for another controller\'s finalizer, and names it [M5.5]', async () => {
+  it("waits for another controller's finalizer, and names it [M5.5]", async () => {
     const world = await createWorld({ a: {} });
     world.source.edit('ManagedCluster', 'a', { metadata: { finalizers: ['example.com/held'] } });
     expect((await runEpoch(world)).clusters.a).toMatchObject({
@@ -392,7 +396,7 @@ it('stale statements neither delete a secured copy nor grant access to the targe
   const ask = (step: string, input: object) => perform(world, voucher, { party: 'target', step, input });
   const back = [makeStatement('back', ['a'], { run: voucher.value, now, signer: IDENTITIES.source.signer })];
   expect(await ask('removeCopies', { clusters: ['a'], waitMs: 0, back })).toMatchObject({
-    failed: { a: "the target has already taken it over" },
+    failed: { a: 'the target has already taken it over' },
   });
   const old = makeStatement(
     'credential',
@@ -435,7 +439,7 @@ describe('an agent', () => {
       makeStatement('proven', ['a'], { ...by, run: { ...by.run, epoch: 2 } }),
     ])
       await expect(ask('removeSource', { proof })).rejects.toThrow('not signed by the expected party');
-    await expect(ask('collect', { clusters: ['other'] })).rejects.toThrow('with this migration\'s mark');
+    await expect(ask('collect', { clusters: ['other'] })).rejects.toThrow("with this migration's mark");
     await expect(
       ask('validateSource', { spec: { ...spec, includedManagedClusters: ['other'] } }),
     ).rejects.toThrow('does not match the signed token');

@@ -43,8 +43,16 @@ it.each<[string, string, Spoil]>([
       void world.global.remove({ ...HUB_KINDS.addon, namespace: 'hub-b', name: 'managed-serviceaccount' }),
   ],
   ['HubClusterInvalid', 'no trusted key', hub(annotations(HUB_ANNOTATIONS.key, ''))],
-  ['HubClusterInvalid', 'is not the trusted key', hub(annotations(HUB_ANNOTATIONS.key, IDENTITIES.source.publicKey))],
-  ['HubClusterInvalid', 'both must use the same transport', hub(annotations(HUB_ANNOTATIONS.transport, 'kafka'))],
+  [
+    'HubClusterInvalid',
+    'is not the trusted key',
+    hub(annotations(HUB_ANNOTATIONS.key, IDENTITIES.source.publicKey)),
+  ],
+  [
+    'HubClusterInvalid',
+    'both must use the same transport',
+    hub(annotations(HUB_ANNOTATIONS.transport, 'kafka')),
+  ],
   ['HubClusterInvalid', 'allowed: native', hub(annotations(HUB_ANNOTATIONS.transport, 'mail'))],
   [
     'HubClusterInvalid',
@@ -127,7 +135,7 @@ it.each([undefined, 'Failed'])(
   },
 );
 
-it('reports another migration\'s claim rather than the refusal that it causes [M2.5]', async () => {
+it("reports another migration's claim rather than the refusal that it causes [M2.5]", async () => {
   const world = await createWorld({ a: {} });
   claim(world, 'Registering');
   cluster({ spec: { hubAcceptsClient: false } })(world);

@@ -205,7 +205,7 @@ it.each(CLUSTERS)('keeps %s when a failover resolves two primaries on a new hub 
   expect(standing(world)).toEqual(wholeOn(to));
 });
 
-describe('when the hub\'s etcd is rolled back', () => {
+describe("when the hub's etcd is rolled back", () => {
   it('promotes nothing after a rollback to any point of a failover while the agents run [P3.8] [P13.3]', async () => {
     let putBack = (): void => undefined;
     for await (const { driver, at } of interrupted(

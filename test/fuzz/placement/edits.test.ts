@@ -64,21 +64,18 @@ it('recreates a missing MaintenanceMode claim [P14.3]', async () => {
     expect(standing(driver.world), at).toEqual(wholeOn('west'));
 });
 
-it.each(Object.entries(SCENES))(
-  'a %s waits for slow agents [P4.3] [P4.4]',
-  async (_, { open, end }) => {
-    const driver = await open();
-    const { meanwhile } = driver;
-    let effects = 0;
-    driver.meanwhile = (what) => {
-      effects += 1;
-      for (const cluster of Object.values(driver.world.clusters)) cluster.lazy = effects % 12 !== 0;
-      meanwhile(what);
-    };
-    await settle(driver);
-    expect(standing(driver.world)).toEqual(wholeOn(end));
-  },
-);
+it.each(Object.entries(SCENES))('a %s waits for slow agents [P4.3] [P4.4]', async (_, { open, end }) => {
+  const driver = await open();
+  const { meanwhile } = driver;
+  let effects = 0;
+  driver.meanwhile = (what) => {
+    effects += 1;
+    for (const cluster of Object.values(driver.world.clusters)) cluster.lazy = effects % 12 !== 0;
+    meanwhile(what);
+  };
+  await settle(driver);
+  expect(standing(driver.world)).toEqual(wholeOn(end));
+});
 
 it('keeps the retained decision until a fresh read shows that the target is Ready [P4.3]', async () => {
   const driver = await SCENES.failover.open();

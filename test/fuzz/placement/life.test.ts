@@ -94,7 +94,7 @@ group('a placement', () => {
     expect(conditions()).toMatchObject({ PeerReady: { status: 'True' }, Stuck: { status: 'False' } });
   });
 
-  it('warns of possible volume loss when the primary\'s decision is removed [P3.8] [P4.4]', async () => {
+  it("warns of possible volume loss when the primary's decision is removed [P3.8] [P4.4]", async () => {
     const driver = await deployed();
     delete driver.world.decision.current;
     await driver.look();
@@ -226,7 +226,10 @@ group('a placement', () => {
       driver.ask({ action: 'Failover', failoverCluster: 'east', preferredCluster: 'east' });
     };
     driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
-    await driver.until('the failover back to east', () => driver.life.state.running?.record.target === 'east');
+    await driver.until(
+      'the failover back to east',
+      () => driver.life.state.running?.record.target === 'east',
+    );
     expect(world.now - (askedAt ?? 0)).toBeLessThan(10_000);
   });
 

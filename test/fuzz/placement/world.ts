@@ -398,7 +398,12 @@ function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'is
     clusters: Object.fromEntries(CLUSTERS.map((name) => [name, hubCluster(world, name, isBrief === true)])),
     ...(judge !== undefined && {
       judgement: isRefused
-        ? { kind: 'Refused', generation, reason: 'ValidationFailed', message: 'dryRun targets the primary cluster' }
+        ? {
+            kind: 'Refused',
+            generation,
+            reason: 'ValidationFailed',
+            message: 'dryRun targets the primary cluster',
+          }
         : { kind: 'Accepted', generation, warnings: [] },
     }),
   };
@@ -551,7 +556,9 @@ function writeDecision(
     const isUnflagged =
       vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync && !vrg.dryRun;
     if (work?.replicationState === 'primary' && !isFlagged && !work.dryRun)
-      world.violations.push(`P4.4a: the decision for ${name} is removed while its manifest is an unflagged primary`);
+      world.violations.push(
+        `P4.4a: the decision for ${name} is removed while its manifest is an unflagged primary`,
+      );
     if (isUnflagged)
       world.violations.push(`P4.4a: the decision for ${name} is removed while it is an unflagged primary`);
     const target = world.clusters[other(name)].vrg;
@@ -561,7 +568,9 @@ function writeDecision(
       work?.dryRun !== true &&
       !world.clusters[name].vrg?.dryRun
     )
-      world.violations.push(`I4: the retained decision for ${name} is removed while ${other(name)} is not Ready`);
+      world.violations.push(
+        `I4: the retained decision for ${name} is removed while ${other(name)} is not Ready`,
+      );
   }
   world.decision = { ...(current !== null && { current }), retained: [...retained], token };
   return { kind: 'Written', decision: hubOf(world, {}).decision };

@@ -67,7 +67,8 @@ function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbi
     keys.set(effect, used);
     if (used.size > 1 + world.failures + rig.answers.length)
       world.wrong.push(`${effect} has a new key without a failure or a rescue`);
-    if (rig.object.status?.status !== c.status) world.wrong.push(`${effect} runs before its status is written`);
+    if (rig.object.status?.status !== c.status)
+      world.wrong.push(`${effect} runs before its status is written`);
     if (rig.standing.blocked !== undefined) world.wrong.push(`${effect} runs during a pause`);
     if (world.outcome === 'done') world.done.add(effect);
     if (world.outcome === 'failed') world.failures += 1;

@@ -194,11 +194,14 @@ describe('after an upgrade or a takeover from another operator', () => {
     ['StatusUnknown', 'new', { ...at, task: 'z' }],
     ['StatusUnknown', 'upgrade', at],
     ['Failed', 'Failed', undefined],
-  ])('[F2.6] results in %s after adopting status "%s" with context %j', async (wanted, status, operationContext) => {
-    const { rig, script } = abc(undefined);
-    rig.object.status = { status, operationContext };
-    await rig.run(HOUR);
-    expect(script.calls.join() || rig.reason('Ready')).toBe(wanted);
-    expect((await rig.hint('reset', 'resting').run()).reason('Ready')).toBe('Resting');
-  });
+  ])(
+    '[F2.6] results in %s after adopting status "%s" with context %j',
+    async (wanted, status, operationContext) => {
+      const { rig, script } = abc(undefined);
+      rig.object.status = { status, operationContext };
+      await rig.run(HOUR);
+      expect(script.calls.join() || rig.reason('Ready')).toBe(wanted);
+      expect((await rig.hint('reset', 'resting').run()).reason('Ready')).toBe('Resting');
+    },
+  );
 });

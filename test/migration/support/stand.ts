@@ -191,7 +191,10 @@ function handleOf(hubs: HubControl, created: Migration) {
         oracle: await hubs.oracle(),
         results,
       });
-      return [...findings, ...(await locks()).map(({ metadata }) => `Lease ${metadata.name} was left behind`)];
+      return [
+        ...findings,
+        ...(await locks()).map(({ metadata }) => `Lease ${metadata.name} was left behind`),
+      ];
     },
   };
 }

@@ -82,7 +82,12 @@ export async function startOwnServer(options: {
   const {
     folder,
     reviewPod = () => Promise.resolve(undefined),
-    reviewPerson = () => Promise.resolve({ kind: 'refused', status: 401, message: 'user authentication is disabled in this test' }),
+    reviewPerson = () =>
+      Promise.resolve({
+        kind: 'refused',
+        status: 401,
+        message: 'user authentication is disabled in this test',
+      }),
     openBackend = () => openFileBackend({ folder: join(folder, 'store') }),
     now = () => new Date(),
     isPublic = true,

@@ -43,9 +43,7 @@ describe.concurrent('an approval', () => {
     expect(wholeOf(run.recording).answers).toMatchObject([{ user: 'bob' }, { user: 'cid' }]);
   });
 
-  it('has no effect if it is for another plan or was not recorded [T6.5] [T1.8]', async ({
-    expect,
-  }) => {
+  it('has no effect if it is for another plan or was not recorded [T6.5] [T1.8]', async ({ expect }) => {
     const run = await scripted.run({
       pin: { approval: short },
       confirm: (id, { planDigest }) =>
@@ -200,9 +198,7 @@ describe.concurrent('a task', () => {
     expect(never.recording.events).not.toContain('start apply');
   });
 
-  it('is awaited if it is slow, and a result forged by a signal is ignored [T10.6]', async ({
-    expect,
-  }) => {
+  it('is awaited if it is slow, and a result forged by a signal is ignored [T10.6]', async ({ expect }) => {
     let status: 'running' | 'passed' = 'running';
     const run = await scripted.run({
       pin: { type: 'plan_only', tasks: [pinnedTask('slow', 'pre_plan')] },

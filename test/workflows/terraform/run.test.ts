@@ -85,9 +85,7 @@ describe.concurrent('a run', () => {
     expect(told).toEqual(expect.arrayContaining(['ApplyPending', 'RequestDone', 'Applied']));
   });
 
-  it('applies automatically with the bridge\'s permit if autoApply is set [T6.6]', async ({
-    expect,
-  }) => {
+  it("applies automatically with the bridge's permit if autoApply is set [T6.6]", async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true } });
     expect(await run.result()).toMatchObject({ phase: 'applied' });
     expect(run.recording.events).toContain('auto permit');
@@ -149,9 +147,7 @@ describe.concurrent('a run', () => {
     expect(again.recording.events).toEqual(['enqueue', 'pin', 'fetch', 'start plan-1', 'released']);
   });
 
-  it('fails with the fetch or plan error and releases the slot [T4.1] [T3.4]', async ({
-    expect,
-  }) => {
+  it('fails with the fetch or plan error and releases the slot [T4.1] [T3.4]', async ({ expect }) => {
     const refused = { kind: 'refused', reason: 'FetchFailed', message: 'no such host' } as const;
     const unfetched = await scripted.run({ fetch: () => Promise.resolve(refused) });
     expect(await unfetched.result()).toMatchObject({
@@ -181,9 +177,7 @@ describe.concurrent('a run', () => {
     expect(never.recording.events).not.toContain('start plan-4');
   });
 
-  it('fails with its apply\'s error and reports a partial apply [T4.1] [T8.7]', async ({
-    expect,
-  }) => {
+  it("fails with its apply's error and reports a partial apply [T4.1] [T8.7]", async ({ expect }) => {
     const run = await scripted.run({
       pin: { autoApply: true },
       ends: {
@@ -257,7 +251,10 @@ describe.concurrent('a run', () => {
     await run.handle.signal('locked', { reason: 'Locked', message: 'audit' });
     const { progress } = await run.until('it waits', (whole) => whole.progress?.waiting?.reason === 'Locked');
     expect(progress).toMatchObject({ phase: 'pending', waiting: { message: 'audit' } });
-    await run.until('the run is enqueued again', () => run.recording.events.filter((event) => event === 'enqueue').length > 1);
+    await run.until(
+      'the run is enqueued again',
+      () => run.recording.events.filter((event) => event === 'enqueue').length > 1,
+    );
     await run.handle.signal('granted', { run: run.uid });
     expect(await run.result()).toMatchObject({ phase: 'success' });
   });
@@ -269,13 +266,16 @@ describe.concurrent('a run', () => {
     );
     const first = (await run.handle.describe()).runId;
     const now = scripted.client.workflow.getHandle(run.handle.workflowId);
-    await run.until('the run is enqueued repeatedly', () => run.recording.events.filter((event) => event === 'enqueue').length > 4);
+    await run.until(
+      'the run is enqueued repeatedly',
+      () => run.recording.events.filter((event) => event === 'enqueue').length > 4,
+    );
     expect((await now.describe()).runId).not.toBe(first);
     await now.signal('granted', { run: run.uid });
     expect(await now.result()).toMatchObject({ phase: 'success' });
   });
 
-  it('waits up to the lock timeout while a user\'s engine holds the lock [T3.3]', async ({ expect }) => {
+  it("waits up to the lock timeout while a user's engine holds the lock [T3.3]", async ({ expect }) => {
     const held = {
       kind: 'held',
       by: 'user',

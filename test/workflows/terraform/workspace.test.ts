@@ -86,7 +86,10 @@ describe.concurrent('a workspace', () => {
   it('grants nothing while it is locked, and resumes when it is unlocked [T3.2]', async ({ expect }) => {
     const workspace = await open({ locked: { reason: 'audit' } });
     const run = await add(workspace, { pin: { type: 'plan_only' } });
-    const { progress } = await run.until('the run reports Locked', (whole) => whole.progress?.waiting?.reason === 'Locked');
+    const { progress } = await run.until(
+      'the run reports Locked',
+      (whole) => whole.progress?.waiting?.reason === 'Locked',
+    );
     expect(progress?.waiting?.message).toContain('audit');
     expect((await queueOf(workspace)).locked).toEqual({ reason: 'audit' });
     await pollFor(
@@ -113,8 +116,14 @@ describe.concurrent('a workspace', () => {
     const bad = await add(workspace, { pin: { autoApply: true }, ends: { apply: unknown } });
     expect(await bad.result()).toMatchObject({ phase: 'apply_unknown' });
     const next = await add(workspace, { pin: { autoApply: true } }, { createdAt: second(1) });
-    await next.until('the run reports NeedsReconcile', ({ progress }) => progress?.waiting?.reason === 'NeedsReconcile');
-    await pollFor('needs_reconcile is reported', () => workspace.updates.at(-1)?.state === 'needs_reconcile' || undefined);
+    await next.until(
+      'the run reports NeedsReconcile',
+      ({ progress }) => progress?.waiting?.reason === 'NeedsReconcile',
+    );
+    await pollFor(
+      'needs_reconcile is reported',
+      () => workspace.updates.at(-1)?.state === 'needs_reconcile' || undefined,
+    );
     const reconcile = await add(workspace, { pin: { autoApply: true } }, { isReconcile: true });
     expect(await reconcile.result()).toMatchObject({ phase: 'applied' });
     expect(await next.result()).toMatchObject({ phase: 'applied' });
@@ -263,7 +272,10 @@ describe.concurrent('a workspace', () => {
     await workspace
       .handle()
       .signal('runClosed', { run: run.uid, name: 'x', workflowId: run.handle.workflowId, how: 'lost' });
-    await pollFor('the report is checked', () => workspace.events.includes('confirm lost: alive') || undefined);
+    await pollFor(
+      'the report is checked',
+      () => workspace.events.includes('confirm lost: alive') || undefined,
+    );
     expect((await queueOf(workspace)).current?.run).toBe(run.uid);
     apply.end(applyEnd({ phase: 'applied' }));
     expect(await run.result()).toMatchObject({ phase: 'applied' });

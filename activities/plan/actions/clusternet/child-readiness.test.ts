@@ -60,7 +60,11 @@ describe('readiness', () => {
       deployment({ replicas: 3 }, { ...full, observedGeneration: 1 }),
       'generation 2',
     ],
-    ['a Deployment in the middle of a rollout', deployment({ replicas: 3 }, { ...full, updatedReplicas: 1 }), '1 of 3'],
+    [
+      'a Deployment in the middle of a rollout',
+      deployment({ replicas: 3 }, { ...full, updatedReplicas: 1 }),
+      '1 of 3',
+    ],
     ['a Deployment with old replicas', deployment({ replicas: 3 }, { ...full, replicas: 4 }), '1 old'],
     [
       'a Deployment that lacks replicas',
@@ -87,7 +91,11 @@ describe('readiness', () => {
     ],
     ['a running Job', job({}, {}), 'completion'],
     ['a Job that is suspended', job({ suspend: true }, {}), 'suspended'],
-    ['a load balancer without an address', service({ type: 'LoadBalancer' }, { loadBalancer: {} }), 'address'],
+    [
+      'a load balancer without an address',
+      service({ type: 'LoadBalancer' }, { loadBalancer: {} }),
+      'address',
+    ],
     ['a kind that is not Ready', custom({}, condition('Ready', 'False', 'Starting')), 'Starting'],
     ['a kind with a stale status', custom({}, { observedGeneration: 1 }), 'generation 2'],
   ])('waits for %s [S3.38]', (_name, object, text) => {
@@ -107,7 +115,10 @@ describe('readiness', () => {
     ],
     ['a Job that failed', job({}, condition('Failed', 'True', 'BackoffLimitExceeded'))],
     ['a Pod that failed', pod({}, { phase: 'Failed' })],
-    ['a PersistentVolumeClaim that lost its volume', make('v1', 'PersistentVolumeClaim')({}, { phase: 'Lost' })],
+    [
+      'a PersistentVolumeClaim that lost its volume',
+      make('v1', 'PersistentVolumeClaim')({}, { phase: 'Lost' }),
+    ],
   ])('%s has failed', (_name, object) => {
     expect(readinessOf(object)).toMatchObject({ kind: 'failed' });
   });

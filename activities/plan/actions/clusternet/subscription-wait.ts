@@ -45,7 +45,7 @@ export async function awaitSubscription(
     return {
       kind: 'retry',
       reason: failure === undefined ? 'NotReady' : 'DeploymentFailed',
-message: `${what} was written, but is not ready after ${formatDuration(Date.now() - started)}: ${failure ?? `waiting for ${text}`}${said}`,
+      message: `${what} was written, but is not ready after ${formatDuration(Date.now() - started)}: ${failure ?? `waiting for ${text}`}${said}`,
     };
   };
   try {

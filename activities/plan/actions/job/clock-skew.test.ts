@@ -70,7 +70,7 @@ const terminating =
 describe.each([
   ['ahead of', 300_000],
   ['behind', -300_000],
-])('an API server whose clock is five minutes %s the worker\'s', (_, aheadMs) => {
+])("an API server whose clock is five minutes %s the worker's", (_, aheadMs) => {
   const toDelete = async (secondsAgo: number, finalizerWaitMs: number) =>
     deleteObject(
       await serve(aheadMs, terminating(secondsAgo)),
@@ -117,11 +117,11 @@ describe.each([
     return { result: await jobHandler.settle(attempt), said };
   };
 
-  it('measures the wait for a Job\'s pods on the server clock', async () => {
+  it("measures the wait for a Job's pods on the server clock", async () => {
     const { result, said } = await settled(5, 'cancelled');
     expect(result).toMatchObject({ kind: 'retry', reason: 'PodsRemain' });
     expect(said[0]).toBe(
-      "Job shop/j is gone, its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1",
+      'Job shop/j is gone, its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1',
     );
     expect((await settled(15, 'stageEnded')).result).toMatchObject({
       kind: 'failed',
@@ -134,7 +134,9 @@ describe.each([
 
   it('also applies the limit to a run from an earlier release, which records no cause', async () => {
     expect((await settled(15)).result).toMatchObject({
-      message: expect.stringMatching(/^StopUnconfirmed: Job shop\/j is gone, but these pods still exist 10s after their grace/),
+      message: expect.stringMatching(
+        /^StopUnconfirmed: Job shop\/j is gone, but these pods still exist 10s after their grace/,
+      ),
     });
   });
 });

@@ -77,7 +77,7 @@ describe('waiting for the pods of a stopped Job', () => {
     const { end, said } = await wait([[pod('a', 'Running', 0), pod('b', 'Failed')], []]);
     expect(end).toEqual({ kind: 'quiet' });
     expect(said).toEqual([
-      "Job shop/j was deleted because its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1",
+      'Job shop/j was deleted because its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1',
     ]);
   });
 
@@ -106,7 +106,7 @@ describe('waiting for the pods of a stopped Job', () => {
   it.each([
     ['ahead of', -300_000],
     ['behind', 300_000],
-  ])('uses the API server\'s clock when the worker\'s clock is five minutes %s it', async (_, ms) => {
+  ])("uses the API server's clock when the worker's clock is five minutes %s it", async (_, ms) => {
     const now = (): number => Date.now() + ms;
     const options = { now, stoppedAt: now(), waitMs: 10_000 };
     const deleted = (secondsAgo: number): Pod[] => [pod('a', 'Running', secondsAgo - ms / 1000)];
@@ -125,11 +125,11 @@ describe('waiting for the pods of a stopped Job', () => {
     expect(await wait([away, [pod('a', 'Running', 0)], [pod('a', 'Failed', 0)]])).toMatchObject({
       end: { kind: 'quiet' },
       looks: 3,
-      said: [expect.stringContaining("cannot be read: away"), expect.stringContaining('pod shop/a')],
+      said: [expect.stringContaining('cannot be read: away'), expect.stringContaining('pod shop/a')],
     });
   });
 
-  it('waits for the template\'s grace period if listing pods is forbidden [S3.27]', async () => {
+  it("waits for the template's grace period if listing pods is forbidden [S3.27]", async () => {
     const { end, said } = await wait([forbidden], { graceMs: 600 });
     expect(said[0]).toContain('waits for their grace period');
     expect(end).toMatchObject({
@@ -157,18 +157,18 @@ describe('the description of what happened to a Job', () => {
     ],
     [
       { kind: 'timedOut', timeoutMs: 300_000 },
-      "was deleted because it did not finish within 5m0s",
-      "is gone, it did not finish within 5m0s",
+      'was deleted because it did not finish within 5m0s',
+      'is gone, it did not finish within 5m0s',
     ],
     [
       { kind: 'interrupted' },
       'was deleted because its action ended without a result',
-      "is gone, its action ended without a result",
+      'is gone, its action ended without a result',
     ],
     [
       { kind: 'stageEnded' },
       'was deleted because its stage was terminated externally',
-      "is gone, its stage was terminated externally",
+      'is gone, its stage was terminated externally',
     ],
     [{ kind: 'undone' }, 'was deleted to undo its action', 'is gone, its action is undone'],
     [
@@ -178,8 +178,8 @@ describe('the description of what happened to a Job', () => {
     ],
     [
       { kind: 'disappeared' },
-      "was deleted by another client or by its TTL",
-      "was deleted by another client or by its TTL",
+      'was deleted by another client or by its TTL',
+      'was deleted by another client or by its TTL',
     ],
     [{ kind: 'unknown' }, 'was deleted', 'is gone'],
   ])('covers $kind', (cause, deleted, gone) => {
@@ -203,7 +203,7 @@ describe('the description of what happened to a Job', () => {
 });
 
 describe('graceOf', () => {
-  it('returns the pod\'s grace period, or the Kubernetes default', () => {
+  it("returns the pod's grace period, or the Kubernetes default", () => {
     expect(graceOf({ terminationGracePeriodSeconds: 0 })).toBe(0);
     expect(graceOf({})).toBe(30_000);
     expect(graceOf(undefined)).toBe(30_000);

@@ -42,7 +42,7 @@ describe('why the pods of a Job are not running [S3.28]', () => {
     [
       'the kubelet for an image pull',
       { phase: 'Pending', containerStatuses: [waiting('ErrImagePull', 'no such host')] },
-      "pod j-1, container c is waiting: ErrImagePull: no such host",
+      'pod j-1, container c is waiting: ErrImagePull: no such host',
     ],
     [
       'the kubelet for an init container',
@@ -51,7 +51,7 @@ describe('why the pods of a Job are not running [S3.28]', () => {
         initContainerStatuses: [waiting('CrashLoopBackOff')],
         containerStatuses: [waiting('PodInitializing')],
       },
-      "pod j-1, container c is waiting: CrashLoopBackOff",
+      'pod j-1, container c is waiting: CrashLoopBackOff',
     ],
   ])('is reported from %s, both while waiting and at the end', async (_who, status, said) => {
     const kube = api([podOf({ phase: 'Succeeded' }), podOf(status)]);

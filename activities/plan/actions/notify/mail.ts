@@ -81,7 +81,7 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       const count = mail.to.length - refused;
       return {
         kind: 'succeeded',
-message: `${shown} was accepted for ${count} ${count === 1 ? 'recipient' : 'recipients'}${refused === 0 ? '' : `, refused for ${refused}`}`,
+        message: `${shown} was accepted for ${count} ${count === 1 ? 'recipient' : 'recipients'}${refused === 0 ? '' : `, refused for ${refused}`}`,
       };
     } finally {
       attempt.signal.removeEventListener('abort', close);

@@ -242,7 +242,7 @@ describe('HTTP notifications', () => {
       await notify({ type: 'Slack', urlFrom: { secretKeyRef: { name: 's', key: 'url' } } }),
     ).toMatchObject({
       reason: 'SecretNotFound',
-      message: "Secret plans/s, referenced by notify.urlFrom, does not exist; create it",
+      message: 'Secret plans/s, referenced by notify.urlFrom, does not exist; create it',
     });
     const secrets = { s: { url: 'canary' } };
     expect(

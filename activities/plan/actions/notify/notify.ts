@@ -72,7 +72,9 @@ async function refusalOfMessage(attempt: Attempt, egress: EgressPolicy): Promise
 
 async function look(attempt: Attempt, egress: EgressPolicy, listsUnknown: boolean): Promise<Finding> {
   const refused = await refusalOfMessage(attempt, egress);
-  return refused === undefined ? untried('the message is not sent during preflight') : notLetOut(refused, listsUnknown);
+  return refused === undefined
+    ? untried('the message is not sent during preflight')
+    : notLetOut(refused, listsUnknown);
 }
 
 type Prepared =

@@ -66,7 +66,9 @@ export async function locate(
   for (const { apiVersion = '', kind = '', metadata } of located) {
     const id = JSON.stringify([apiVersion.split('/').slice(0, -1), kind, metadata.namespace, metadata.name]);
     if (seen.has(id)) {
-      return invalid(`${describeKey({ kind, ...metadata })} appears twice in the manifest; remove the duplicate`);
+      return invalid(
+        `${describeKey({ kind, ...metadata })} appears twice in the manifest; remove the duplicate`,
+      );
     }
     seen.add(id);
   }
@@ -143,7 +145,8 @@ export function inOrder(operation: ObjectOperation, objects: readonly KubeObject
 function problemOf(document: unknown): string | undefined {
   if (!isObject(document)) return 'it is not an object; specify apiVersion, kind and metadata.name';
   for (const field of ['apiVersion', 'kind']) {
-    if (typeof document[field] !== 'string' || document[field] === '') return `${field} is missing; specify it`;
+    if (typeof document[field] !== 'string' || document[field] === '')
+      return `${field} is missing; specify it`;
   }
   const { metadata } = document;
   if (!isObject(metadata)) return 'metadata is missing; specify at least metadata.name';

@@ -31,7 +31,8 @@ export const isUnsealed = ({ task }: Attempt): boolean => task.run.seal === unde
 export const settleUndo = (): AttemptResult => ({
   kind: 'failed',
   reason: 'Interrupted',
-  message: 'the undo was interrupted; revert again to finish it (objects that are already undone are skipped)',
+  message:
+    'the undo was interrupted; revert again to finish it (objects that are already undone are skipped)',
   effect: 'Unknown',
 });
 

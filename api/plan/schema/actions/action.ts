@@ -56,7 +56,7 @@ export const actionSchema = z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
-      .describe('An action that undoes this one. Its type defaults to this action\'s type.'),
+      .describe("An action that undoes this one. Its type defaults to this action's type."),
   })
   .meta(cel(...blockRules, ...patchRules))
   .describe('One step of a workflow.');

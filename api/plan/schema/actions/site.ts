@@ -14,6 +14,4 @@ export const siteSchema = z
       'Falls back to a regular worker if no site worker picks up a task within this time (default never).',
     ).optional(),
   })
-  .describe(
-    'The site whose workers run and undo the action. A rollback defaults to the site of its action.',
-  );
+  .describe('The site whose workers run and undo the action. A rollback defaults to the site of its action.');

@@ -21,7 +21,7 @@ const hookCleanupSchema = z
       .describe('Delete the created objects if the action fails (default false).'),
   })
   .describe(
-    'When to delete the objects of a Job, KubernetesResource or Clusternet action, like Helm\'s hook-delete-policy.',
+    "When to delete the objects of a Job, KubernetesResource or Clusternet action, like Helm's hook-delete-policy.",
   );
 
 /** The fields common to all action types, other than the name, type and block. */
@@ -35,7 +35,9 @@ export const stepFields = {
     .array(z.string().min(1))
     .max(2000)
     .optional()
-    .describe('Actions in this workflow that must finish first. If any action sets it, the actions form a graph.'),
+    .describe(
+      'Actions in this workflow that must finish first. If any action sets it, the actions form a graph.',
+    ),
   when: z.string().max(4096).optional().describe('CEL condition; the action is Skipped when it is false.'),
   interruptible: z
     .boolean()

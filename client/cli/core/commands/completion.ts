@@ -10,11 +10,15 @@ export function addCompletion(program: Command, perform: Perform, kinds: NamedKi
     .description(
       'Print a script that completes commands, flags, and the names of plans, executions, workspaces and runs.',
     )
-    .addArgument(new Argument('<shell>', 'shell to generate the script for').choices(['bash', 'zsh'] satisfies Shell[]))
+    .addArgument(
+      new Argument('<shell>', 'shell to generate the script for').choices(['bash', 'zsh'] satisfies Shell[]),
+    )
     .action((shell: Shell, _: unknown, self: Command) =>
       perform(self, async (context) => (await import('../work/completion.js')).printScript(context, shell)),
     );
-  addExamples(script, [['completion bash', 'Enable completion by adding this to ~/.bashrc: source <(drover completion bash)']]);
+  addExamples(script, [
+    ['completion bash', 'Enable completion by adding this to ~/.bashrc: source <(drover completion bash)'],
+  ]);
   const complete = program
     .command('__complete', { hidden: true })
     .argument('[words...]', 'the words typed so far; the last one is completed')

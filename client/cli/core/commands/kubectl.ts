@@ -14,6 +14,9 @@ export function addKubectl(program: Command, perform: Perform): void {
     );
   addExamples(command, [
     ['kubectl get drpx -w', 'Watch executions with kubectl'],
-    ['--data-dir /tmp/second kubectl apply -f plan.yaml', 'Apply a manifest to the cluster of another data directory'],
+    [
+      '--data-dir /tmp/second kubectl apply -f plan.yaml',
+      'Apply a manifest to the cluster of another data directory',
+    ],
   ]);
 }

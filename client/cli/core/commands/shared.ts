@@ -6,9 +6,7 @@ import { OUTPUT_FORMATS } from '../output-format.js';
 export type Perform = (command: Command, work: (context: CommandContext) => Promise<number>) => Promise<void>;
 
 export const outputOption = (): Option =>
-  new Option('-o, --output <format>', 'machine-readable output format').choices(
-    OUTPUT_FORMATS,
-  );
+  new Option('-o, --output <format>', 'machine-readable output format').choices(OUTPUT_FORMATS);
 
 export const yesOption = (): Option => new Option('-y, --yes', 'skip the confirmation prompt');
 

@@ -25,7 +25,9 @@ export function startDemo(context: CommandContext, system: DemoSystem, flags: De
   const { options, environment, program } = context;
   for (const [name, flag] of Object.entries(UNSUPPORTED)) {
     if (options[name as keyof GlobalOptions] !== undefined)
-      throw usageError(`${flag} is not supported because a demo runs in its own local environment; remove the flag`);
+      throw usageError(
+        `${flag} is not supported because a demo runs in its own local environment; remove the flag`,
+      );
   }
   const request: DemoRequest = {
     system,

@@ -30,7 +30,13 @@ export function addUp(program: Command, perform: Perform): void {
     ['up --data-dir /tmp/second --ephemeral', 'Start a second, in-memory environment'],
     ['up --ephemeral --placement', 'Start a hub and two simulated managed clusters, east and west'],
     ['up --ephemeral --hubs hub-a,hub-b', 'Start a global hub and two hubs'],
-    ['up --use-current-cluster', "Use kubectl's current cluster, and run Temporal, the bridge and the worker locally"],
-    ['up --kubeconfig prod.yaml --temporal temporal.example:7233', 'Use your own cluster and Temporal server'],
+    [
+      'up --use-current-cluster',
+      "Use kubectl's current cluster, and run Temporal, the bridge and the worker locally",
+    ],
+    [
+      'up --kubeconfig prod.yaml --temporal temporal.example:7233',
+      'Use your own cluster and Temporal server',
+    ],
   ]);
 }

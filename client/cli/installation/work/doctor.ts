@@ -150,7 +150,7 @@ async function webhookFindings(kube: KubeClient): Promise<Finding[]> {
       subject: 'webhooks',
       level: 'warning',
       message:
-        'Drover\'s webhooks are not registered, so objects are not validated on creation and the requesting user is not recorded',
+        "Drover's webhooks are not registered, so objects are not validated on creation and the requesting user is not recorded",
       advice: 'start a bridge with webhooks enabled to register them',
     },
   ];
@@ -214,7 +214,8 @@ async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
               subject,
               level: 'problem',
               message: `still running: ${describeSigns(signs)}; the bridge starts no runs until it stops`,
-              advice: 'wait for its executions to finish, then scale it to zero; the bridge detects this automatically',
+              advice:
+                'wait for its executions to finish, then scale it to zero; the bridge detects this automatically',
             },
           ];
     const left = webhooks.map(({ kind, name, blocks }): Finding => ({

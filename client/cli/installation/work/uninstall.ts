@@ -72,7 +72,9 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
     terminal.out(`  ${context.say('down')}`);
     return EXIT.ok;
   }
-  terminal.out('Drover was removed from this cluster. To also delete its service accounts, RBAC and keys, run:');
+  terminal.out(
+    'Drover was removed from this cluster. To also delete its service accounts, RBAC and keys, run:',
+  );
   terminal.out(
     `  kubectl delete --ignore-not-found -f ${shippedArgument('deploy/programs')} -f ${shippedArgument('deploy/webhook')} -f ${shippedArgument('deploy/rbac')}`,
   );

@@ -40,7 +40,7 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
   const { terminal, options: global } = context;
   if (global.context !== undefined) {
     throw usageError(
-      'up does not support --context; it uses the kubeconfig\'s current context',
+      "up does not support --context; it uses the kubeconfig's current context",
       'switch with "kubectl config use-context NAME", or pass a --kubeconfig that has that current context',
     );
   }

@@ -4,7 +4,9 @@ import type { MigrationFlags } from '../flags.js';
 
 /** Adds `drover hubs …`, which manages the simulated hubs started by `up --hubs`. */
 export function addHubs(program: Command, perform: Perform): void {
-  const hubs = program.command('hubs').description('manage the simulated hubs and clusters started by "up --hubs"');
+  const hubs = program
+    .command('hubs')
+    .description('manage the simulated hubs and clusters started by "up --hubs"');
   const get = hubs
     .command('get', { isDefault: true })
     .description('show which hub each klusterlet is actually connected to')

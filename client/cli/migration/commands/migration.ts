@@ -3,7 +3,7 @@ import { addExamples, outputOption, type Perform, yesOption } from '../../core/c
 import type { MigrationFlags, SpecFlags } from '../flags.js';
 
 const LOOKS = {
-  describe: 'show a migration\'s stages, its clusters by result, and what it is waiting for',
+  describe: "show a migration's stages, its clusters by result, and what it is waiting for",
   clusters: 'show the result for each cluster',
   explain: 'explain what happened and what to do next',
 } as const;
@@ -101,7 +101,7 @@ function addAgents(migration: Command, perform: Perform): void {
     );
   const key = agents
     .command('key')
-    .description('print the global hub\'s ID and public keys, which are needed to install an agent')
+    .description("print the global hub's ID and public keys, which are needed to install an agent")
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>
       perform(self, async (context) => (await import('../work/agents.js')).key(context, flags)),

@@ -40,7 +40,10 @@ export async function set(context: CommandContext, name: string, knobs: string[]
     return show(
       context,
       {},
-      { value: KNOBS, lines: safeTable(['SETTING', 'DELAY (A DURATION OR "never") UNTIL'], Object.entries(KNOBS)) },
+      {
+        value: KNOBS,
+        lines: safeTable(['SETTING', 'DELAY (A DURATION OR "never") UNTIL'], Object.entries(KNOBS)),
+      },
     );
   const hubs = await openHubs(context.dataDir);
   if (!hubs.names.includes(name) && !Object.hasOwn((await hubs.oracle()).clusters, name))

@@ -40,13 +40,15 @@ const MOVES: readonly {
   {
     verb: 'promote',
     summary: 'keep the test copy; writes on the primary since the test began are lost',
-    description: 'Turns a test into a failover. Data written on the primary cluster since the test began is lost.',
+    description:
+      'Turns a test into a failover. Data written on the primary cluster since the test began is lost.',
     example: ['shop', 'turn the rehearsal into a real failover'],
   },
   {
     verb: 'revert-test',
     summary: 'end a test and discard its copy',
-    description: 'Ends a test. Data written by the test copy is discarded, and replication from the primary cluster resumes.',
+    description:
+      'Ends a test. Data written by the test copy is discarded, and replication from the primary cluster resumes.',
     example: ['shop --watch', 'end the rehearsal'],
   },
 ];
@@ -84,7 +86,7 @@ function addLooking(placement: Command, perform: Perform): void {
   addExamples(list, [['placement list -A', 'list every application on the hub']]);
   const describe = placement
     .command('describe')
-    .summary('show the plan, its steps, each cluster\'s state and suggested commands')
+    .summary("show the plan, its steps, each cluster's state and suggested commands")
     .description(
       'Shows one DRPlacementControl. Steps and cluster states come from its workflow, if Temporal is reachable.',
     )
@@ -107,7 +109,9 @@ function addLooking(placement: Command, perform: Perform): void {
     .action((name: string, options: MoveOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/watch.js')).watch(context, name, options)),
     );
-  addExamples(watch, [['placement watch shop --until Completed', 'wait until the previous primary is cleaned up']]);
+  addExamples(watch, [
+    ['placement watch shop --until Completed', 'wait until the previous primary is cleaned up'],
+  ]);
 }
 
 function addMove(
@@ -145,7 +149,7 @@ function addHelping(placement: Command, perform: Perform): void {
     .command('resolve')
     .summary('retry or skip the step that is waiting')
     .description(
-      'Repeats a step\'s write, or continues without what the step is waiting for. The Stuck condition gives the argument to use.',
+      "Repeats a step's write, or continues without what the step is waiting for. The Stuck condition gives the argument to use.",
     )
     .argument(...NAME)
     .argument('<what>', 'PLAN/STEP/retry, PLAN/STEP/skip, or adopt after Temporal was lost')

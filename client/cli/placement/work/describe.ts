@@ -143,7 +143,7 @@ function adviceOf({ say }: CommandContext, control: DRPlacementControl): string[
   const stuck = conditionOf(control, 'Stuck');
   if (annotatedEpoch(control.metadata) === undefined)
     return [
-      'No workflow manages this placement. Check that the bridge runs with --systems placement, and that Ramen\'s hub operator is stopped.',
+      "No workflow manages this placement. Check that the bridge runs with --systems placement, and that Ramen's hub operator is stopped.",
     ];
   if (stuck?.status === 'True') return [withOwnFlags(oneLine(stuck.message ?? ''), say)];
   if (control.status?.phase === 'Deleting')

@@ -94,7 +94,9 @@ function moveFor(
       ],
     });
   if (plan?.clusters.includes(cluster) === false)
-    throw new CliError(`"${cluster}" is not a cluster of ${name}; its clusters are ${plan.clusters.join(' and ')}`);
+    throw new CliError(
+      `"${cluster}" is not a cluster of ${name}; its clusters are ${plan.clusters.join(' and ')}`,
+    );
   return { action: verb === 'relocate' ? 'Relocate' : 'Failover', cluster, dryRun: verb === 'test' };
 }
 

@@ -25,9 +25,12 @@ export async function request(
   const plan = planOf(control);
   const hints = [context.say(`placement describe ${name}`)];
   if (read.verb === 'abandon' && read.what !== 'plan' && plan?.clusters.includes(read.what) === false)
-    throw new CliError(`"${read.what}" is not a cluster of ${name}; its clusters are ${plan.clusters.join(' and ')}`, {
-      hints,
-    });
+    throw new CliError(
+      `"${read.what}" is not a cluster of ${name}; its clusters are ${plan.clusters.join(' and ')}`,
+      {
+        hints,
+      },
+    );
   if ('step' in read && conditionOf(control, 'Progressing')?.reason === 'Idle')
     throw new CliError(`${name} is not waiting for anything`, { hints });
   const facts = [...factsOf(opened), [verb, text] as const];

@@ -125,8 +125,12 @@ describe('an archive', () => {
   });
 
   it.each([
-['has an entry that its manifest does not list', ['drplans/000009.ndjson', 'manifest.json'], /is not listed in/],
-['continues after its manifest', ['manifest.json', 'drplans/000009.ndjson'], /has entries after/],
+    [
+      'has an entry that its manifest does not list',
+      ['drplans/000009.ndjson', 'manifest.json'],
+      /is not listed in/,
+    ],
+    ['continues after its manifest', ['manifest.json', 'drplans/000009.ndjson'], /has entries after/],
     ['has no manifest', ['drplans/000009.ndjson'], /manifest.json, is missing/],
   ])('is rejected when it %s', async (_, names, message) => {
     const tar = pack();
@@ -140,9 +144,13 @@ describe('an archive', () => {
   });
 
   it.each([
-    ['of a later format', JSON.stringify({ format: 2 }), /it has format 2, but this version reads only up to format 1/],
-['that is not JSON', 'yes', /not valid JSON/],
-['with an invalid structure', JSON.stringify({ format: 1 }), /its manifest.json is invalid: drover/],
+    [
+      'of a later format',
+      JSON.stringify({ format: 2 }),
+      /it has format 2, but this version reads only up to format 1/,
+    ],
+    ['that is not JSON', 'yes', /not valid JSON/],
+    ['with an invalid structure', JSON.stringify({ format: 1 }), /its manifest.json is invalid: drover/],
   ])('is rejected with a manifest %s', async (_, text, message) => {
     const tar = pack();
     tar.entry({ name: 'manifest.json' }, text);

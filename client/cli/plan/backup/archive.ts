@@ -158,7 +158,8 @@ async function readObjects<T>(file: FileHandle, entry: EntryRecord, at: number):
   const data = Buffer.alloc(entry.bytes);
   const { bytesRead } = await file.read(data, 0, entry.bytes, at);
   const sha256 = createHash('sha256').update(data.subarray(0, bytesRead)).digest('hex');
-  if (sha256 !== entry.sha256) throw new BrokenArchive(`"${entry.name}" was modified while it was being read`);
+  if (sha256 !== entry.sha256)
+    throw new BrokenArchive(`"${entry.name}" was modified while it was being read`);
   return data
     .toString('utf8')
     .split('\n')

@@ -74,7 +74,5 @@ export function readManifest(text: string): Manifest {
   const read = manifestSchema.safeParse(value);
   if (read.success) return read.data;
   const [issue] = read.error.issues;
-  throw new Error(
-    `its ${MANIFEST} is invalid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,
-  );
+  throw new Error(`its ${MANIFEST} is invalid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
 }

@@ -32,7 +32,7 @@ const ranAs = (uid: string) => ({
 });
 
 describe('a copy of an execution', () => {
-  it('records the original\'s UID, and has no finalizer or status [S5.60]', () => {
+  it("records the original's UID, and has no finalizer or status [S5.60]", () => {
     expect(copyOf(execution({}, ranAs(OLD)), new Map())).toEqual({
       apiVersion: API_VERSION,
       kind: 'DRPlanExecution',

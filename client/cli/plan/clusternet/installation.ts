@@ -53,7 +53,10 @@ export async function chooseMembers(
   const bindingOf = ({ metadata }: ManagedCluster): string => `${metadata.namespace ?? ''}/${metadata.name}`;
   const isReady = ({ status }: ManagedCluster): boolean =>
     status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
-  const known = items.length === 0 ? 'no clusters are registered' : `registered clusters: ${items.map(bindingOf).join(', ')}`;
+  const known =
+    items.length === 0
+      ? 'no clusters are registered'
+      : `registered clusters: ${items.map(bindingOf).join(', ')}`;
   const chosen =
     names === undefined
       ? items.filter((one) => isReady(one) && one.metadata.labels?.[CLUSTER_ID] !== undefined).slice(0, 2)
@@ -69,7 +72,9 @@ export async function chooseMembers(
           return found;
         });
   if (chosen.length === 0) {
-    throw new CliError(`no ManagedCluster is Ready; ${known}`, { hints: ['specify clusters with --clusters'] });
+    throw new CliError(`no ManagedCluster is Ready; ${known}`, {
+      hints: ['specify clusters with --clusters'],
+    });
   }
   return Promise.all(
     chosen.map(async (cluster) => ({

@@ -7,7 +7,7 @@ export function addBackup(program: Command, perform: Perform): void {
     .command('backup')
     .summary('back up all Drover objects and run state to an archive')
     .description(
-      'Write the plans, workflows, executions and policies of all namespaces, and the run snapshots, to a tar file (mode 0600). With --with-secrets, the archive also includes the prior state that reverts restore and the seal keys. The cluster is not modified. Temporal\'s database is not included; back it up at the same time.',
+      "Write the plans, workflows, executions and policies of all namespaces, and the run snapshots, to a tar file (mode 0600). With --with-secrets, the archive also includes the prior state that reverts restore and the seal keys. The cluster is not modified. Temporal's database is not included; back it up at the same time.",
     )
     .argument('<file>', 'archive to write, or - for standard output')
     .addOption(
@@ -25,7 +25,10 @@ export function addBackup(program: Command, perform: Perform): void {
       perform(self, async (context) => (await import('../work/backup.js')).backup(context, file, options)),
     );
   addExamples(command, [
-    ['backup drover.tar --with-secrets --use-current-cluster', 'back up everything that a restore needs from this cluster'],
+    [
+      'backup drover.tar --with-secrets --use-current-cluster',
+      'back up everything that a restore needs from this cluster',
+    ],
     [
       'backup - --with-secrets --use-current-cluster > drover.tar',
       'write to standard output, for example to pipe the archive to an encryption tool',

@@ -34,7 +34,7 @@ export function addCancel(program: Command, perform: Perform): void {
   addExamples(command, [
     ['cancel shop-switchover-x7k2p --reason "wrong site"', 'cancel a run and record the reason'],
     ['cancel shop-switchover-x7k2p --terminate', 'terminate a run that no worker can resume'],
-    ['cancel shop-switchover-x7k2p --temporal-lost', "end a run whose Temporal data is lost"],
+    ['cancel shop-switchover-x7k2p --temporal-lost', 'end a run whose Temporal data is lost'],
     [
       'kubectl annotate drpx shop-switchover-x7k2p dr.bkbcs.tencent.com/cancel=true',
       'do the same with kubectl',

@@ -29,7 +29,10 @@ export function addCheck(program: Command, perform: Perform): void {
     );
   addExamples(command, [
     ['check clusternet --context parent', 'test with the first two clusters that are Ready'],
-    ['check clusternet --clusters site-a,site-b --yes -o json', 'test with specific clusters and print the results as JSON'],
+    [
+      'check clusternet --clusters site-a,site-b --yes -o json',
+      'test with specific clusters and print the results as JSON',
+    ],
   ]);
   addExamples(group, [['check clusternet', 'test the Clusternet behavior that Drover depends on']]);
   command.copyInheritedSettings(group);

@@ -16,7 +16,7 @@ export function addImport(program: Command, perform: Perform): void {
     .option('--write', 'convert the files in place')
     .option('--service-account <name>', 'ServiceAccount for plans that do not specify one')
     .option('--job-timeout <duration>', 'timeout, such as 1h, for Jobs that have the stored default timeout')
-    .option('--drop-stored-defaults', "remove values that equal the stored defaults of bcs-drplan-controller")
+    .option('--drop-stored-defaults', 'remove values that equal the stored defaults of bcs-drplan-controller')
     .addOption(outputOption())
     .action((files: string[], options: ImportOptions, self: Command) =>
       perform(self, async (context) =>
@@ -25,7 +25,10 @@ export function addImport(program: Command, perform: Perform): void {
     );
   addExamples(command, [
     ['import --cluster -A --use-current-cluster', 'report the differences for all plans in a cluster'],
-    ['import --cluster -n shop --to converted --service-account dr-runner --job-timeout 1h', 'convert the objects of one namespace into a directory'],
+    [
+      'import --cluster -n shop --to converted --service-account dr-runner --job-timeout 1h',
+      'convert the objects of one namespace into a directory',
+    ],
     ['import plans/ --write', 'convert files in place'],
   ]);
 }

@@ -7,7 +7,7 @@ export function addPreflight(program: Command, perform: Perform): void {
     .command('preflight')
     .summary('test a plan with a server-side dry run')
     .description(
-      'Render every action of a plan and submit it as a server-side dry run, impersonating the plan\'s ServiceAccount. Nothing is stored, sent or started. Reports requests that would be forbidden or invalid, conflicts with other field managers, and kinds that are not installed. Exits with code 1 if there are problems.',
+      "Render every action of a plan and submit it as a server-side dry run, impersonating the plan's ServiceAccount. Nothing is stored, sent or started. Reports requests that would be forbidden or invalid, conflicts with other field managers, and kinds that are not installed. Exits with code 1 if there are problems.",
     )
     .argument('<plan>', 'name of the plan')
     .option('-p, --param <name=value>', 'set a parameter (repeatable)', collect)
@@ -16,9 +16,7 @@ export function addPreflight(program: Command, perform: Perform): void {
       'prefer the plan or workflows in this file or directory to those in the cluster',
       collect,
     )
-    .addOption(
-      new Option('--run-mode <mode>', 'run mode to test').choices(['Planned', 'Emergency', 'Drill']),
-    )
+    .addOption(new Option('--run-mode <mode>', 'run mode to test').choices(['Planned', 'Emergency', 'Drill']))
     .option('--service-account <name>', 'ServiceAccount to impersonate if the plan does not specify one')
     .option('--render', 'also print the objects that would be written, with secrets redacted')
     .option('--strict', 'also exit with code 1 on warnings and on actions that could not be tested')

@@ -22,7 +22,10 @@ export function addRestore(program: Command, perform: Perform): void {
       perform(self, async (context) => (await import('../work/restore.js')).restore(context, file, options)),
     );
   addExamples(command, [
-    ['restore drover.tar --dry-run --use-current-cluster', 'show what the archive contains and what would be created'],
+    [
+      'restore drover.tar --dry-run --use-current-cluster',
+      'show what the archive contains and what would be created',
+    ],
     [
       'restore drover.tar --create-namespaces --use-current-cluster',
       'recover from the loss of a management cluster',

@@ -7,7 +7,9 @@ export function addRun(program: Command, perform: Perform): void {
   const command = program
     .command('run')
     .summary('execute a plan')
-    .description('Execute a plan by creating a DRPlanExecution. Shows what will run and asks for confirmation first.')
+    .description(
+      'Execute a plan by creating a DRPlanExecution. Shows what will run and asks for confirmation first.',
+    )
     .argument('<plan>', 'name of the plan')
     .option('-p, --param <name=value>', 'set a parameter for this run (repeatable)', collect)
     .option('-w, --watch', 'watch the run until it finishes')
@@ -19,7 +21,10 @@ export function addRun(program: Command, perform: Perform): void {
       ]),
     )
     .addOption(
-      new Option('--mode <mode>', 'purpose of the run; selects hooks, and conditions can read it as mode').choices([...MODES]),
+      new Option(
+        '--mode <mode>',
+        'purpose of the run; selects hooks, and conditions can read it as mode',
+      ).choices([...MODES]),
     )
     .option('--name <name>', 'name of the execution (default: the plan name with a random suffix)')
     .option('--rerun', 'run the plan again even though its last run was not reverted')
@@ -32,6 +37,9 @@ export function addRun(program: Command, perform: Perform): void {
   addExamples(command, [
     ['run shop-switchover --watch', 'execute a plan and watch the progress'],
     ['run shop-switchover -p to=site-b -p from=site-a --run-mode Drill', 'run a drill with parameters'],
-    ['run shop-switchover --yes -o json', 'run from a script: skip the confirmation and print the execution as JSON'],
+    [
+      'run shop-switchover --yes -o json',
+      'run from a script: skip the confirmation and print the execution as JSON',
+    ],
   ]);
 }

@@ -10,10 +10,7 @@ export function addUpgrade(program: Command, perform: Perform): void {
       'Inspect the running components and their versions, the CRDs, and the active runs by build and phase. Reports whether the bridge and worker can be upgraded to this release, or downgraded to an older one, right now. Nothing is modified. Exits with code 1 if it is not safe.',
     )
     .option('--check', 'run the check and print the result')
-    .option(
-      '--to <version>',
-      'target release, to check a downgrade (default: the version of this CLI)',
-    )
+    .option('--to <version>', 'target release, to check a downgrade (default: the version of this CLI)')
     .option('--keep <build>', 'a build whose workers keep running after the upgrade (repeatable)', collect)
     .addOption(outputOption())
     .action((options: UpgradeOptions, self: Command) =>
@@ -22,6 +19,9 @@ export function addUpgrade(program: Command, perform: Perform): void {
   addExamples(command, [
     ['upgrade --check', 'check with the CLI of the new release, before installing its components'],
     ['upgrade --check --to 0.0.9', 'check whether a downgrade is safe with the currently active runs'],
-    ['upgrade --check --keep 0.1.0-3f9a60c2b7d1 -o json', 'assume that the workers of one build keep running, and print JSON'],
+    [
+      'upgrade --check --keep 0.1.0-3f9a60c2b7d1 -o json',
+      'assume that the workers of one build keep running, and print JSON',
+    ],
   ]);
 }

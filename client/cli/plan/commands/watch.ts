@@ -18,6 +18,9 @@ export function addWatch(program: Command, perform: Perform): void {
     );
   addExamples(command, [
     ['watch shop-switchover-x7k2p', 'watch the progress of a run'],
-    ['watch shop-switchover-x7k2p -o json >result.json', 'wait for the run to finish and save the final object'],
+    [
+      'watch shop-switchover-x7k2p -o json >result.json',
+      'wait for the run to finish and save the final object',
+    ],
   ]);
 }

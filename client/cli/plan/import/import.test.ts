@@ -348,16 +348,19 @@ describe('executions', () => {
     ['Canceled', ['note CancelSpelling status.phase', 'note Record status']],
     ['Succeeded', ['note Record status']],
     ['Running', ['differs Abandoned status.phase']],
-  ])('that are %s are never written out, because creating one would start the plan [S1.3]', (phase, expected) => {
-    const spec = { planRef: 'p', operationType: 'Execute' };
-    for (const one of [
-      stored('DRPlanExecution', 'e', spec, undefined, { phase }),
-      object('DRPlanExecution', 'e', documented, { status: { phase } }),
-    ]) {
-      expect(findings(one)).toEqual(expected);
-      expect(converted(one)).toBeUndefined();
-    }
-  });
+  ])(
+    'that are %s are never written out, because creating one would start the plan [S1.3]',
+    (phase, expected) => {
+      const spec = { planRef: 'p', operationType: 'Execute' };
+      for (const one of [
+        stored('DRPlanExecution', 'e', spec, undefined, { phase }),
+        object('DRPlanExecution', 'e', documented, { status: { phase } }),
+      ]) {
+        expect(findings(one)).toEqual(expected);
+        expect(converted(one)).toBeUndefined();
+      }
+    },
+  );
 });
 
 describe('writing', () => {
@@ -391,9 +394,7 @@ describe('writing', () => {
       metadata: { name: 'p', namespace: 'shop' },
       spec: plan(),
     });
-    await expect(writeConverted(folder, imported)).rejects.toThrow(
-      /already exists and was not overwritten/,
-    );
+    await expect(writeConverted(folder, imported)).rejects.toThrow(/already exists and was not overwritten/);
   });
 
   it('writes only inside its directory, whatever the object names', async () => {

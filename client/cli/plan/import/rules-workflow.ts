@@ -53,7 +53,8 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
   const isDefault = timeout === undefined || parseDuration(timeout) === DEFAULT_TIMEOUT_MS;
   // The user may have chosen five minutes. Once the same value is stored as a default, the two are indistinguishable.
   const isOwn = timeout !== undefined && written(path) === 'yes';
-  const heeded = 'bcs-drplan-controller marked a Job Succeeded as soon as it was created, and ignored the timeout';
+  const heeded =
+    'bcs-drplan-controller marked a Job Succeeded as soon as it was created, and ignored the timeout';
   if (isDefault && !isOwn) {
     const longest = choices.jobTimeout ?? deadlineOf(action);
     if (longest !== undefined) {
@@ -89,7 +90,7 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
       'differs',
       'JobRetried',
       [...at, 'retryPolicy'],
-      'reruns a failed Job, in addition to the Job\'s backoffLimit; bcs-drplan-controller never did',
+      "reruns a failed Job, in addition to the Job's backoffLimit; bcs-drplan-controller never did",
     );
   }
   const job = isObject(action.job) ? action.job : {};
@@ -233,8 +234,8 @@ function importOverride(block: Loose, at: Path, operation: string, input: RuleIn
     dropDefault([...base, 'priority'], input, out, {
       code: 'PatchedPriority',
       changed:
-        'is removed: bcs-drplan-controller defaulted it to 500, and a patch would reset the object\'s priority to that value',
-      kept: 'is 500, so the patch sets the object\'s priority to 500. bcs-drplan-controller stored this value as a default: remove it unless it is intentional',
+        "is removed: bcs-drplan-controller defaulted it to 500, and a patch would reset the object's priority to that value",
+      kept: "is 500, so the patch sets the object's priority to 500. bcs-drplan-controller stored this value as a default: remove it unless it is intentional",
     });
   }
 }

@@ -56,7 +56,7 @@ describe('entries from status', () => {
       's: Running',
       's/w: Running',
       's/w/a: Running',
-      "web-1: cancel requested by Signal as ann because: wrong site",
+      'web-1: cancel requested by Signal as ann because: wrong site',
       's/w/a: Failed in 3s: Cancelled',
       's/w: Failed in 4s',
       's: Failed in 4s',
@@ -149,7 +149,7 @@ describe('entries from a history', () => {
     // The description of a running activity reports the same attempt with a different time.
     expect(entryKey({ ...entries[0]!, time: at(9) })).toBe(entryKey(entries[0]!));
     expect(entries.map(({ level, subject, text }) => `${level} ${subject} ${text}`)).toEqual([
-      "warn s0/http switch-dns attempt 3; previous failure: POST http://x answered 503",
+      'warn s0/http switch-dns attempt 3; previous failure: POST http://x answered 503',
       'error s0/http switch-dns failed: POST http://x answered 503',
     ]);
   });

@@ -32,7 +32,11 @@ export function checkIdentity(entry: FileObject, first: FileObject | undefined):
   }
   if (first !== undefined && first !== entry && entry.name !== '') {
     const at = `${first.source.file}:${first.source.locate('').line}`;
-    fail('metadata.name', 'DuplicateObject', `${kind} "${entry.name}" is already defined at ${at}; remove one of them`);
+    fail(
+      'metadata.name',
+      'DuplicateObject',
+      `${kind} "${entry.name}" is already defined at ${at}; remove one of them`,
+    );
   }
   return problems;
 }

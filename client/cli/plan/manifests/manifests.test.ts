@@ -93,7 +93,7 @@ describe('objects in files', () => {
     expect(check(bare, PLAN, required).brief).toContain('f2:6:7 error MissingParameter');
   });
 
-  it('report a workflow\'s problems at its definition, and at the reference in its plan', () => {
+  it("report a workflow's problems at its definition, and at the reference in its plan", () => {
     const { brief } = check(PLAN, WORKFLOW.replace('type: HTTP', 'type: Http'));
     expect(brief).toContain('f1:10:7 error InvalidField');
     expect(brief).toContain('f0:10:11 error WorkflowInvalid');
@@ -238,7 +238,7 @@ spec:
       spec: { namespaces: ['*-shop'], hosts: ['https://gslb.example.com'] },
     });
     expect(check(text).problems.map(({ path, message }) => `${path} ${message}`)).toEqual([
-      "spec.namespaces[0] is \"*-shop\"; must be a namespace name, such as shop, or a prefix followed by *, such as shop-*",
+      'spec.namespaces[0] is "*-shop"; must be a namespace name, such as shop, or a prefix followed by *, such as shop-*',
       'spec.hosts[0] is "https://gslb.example.com"; must be a host such as gslb.example.com, *.example.com, 10.1.2.3 or gslb.example.com:8443',
     ]);
   });
@@ -253,7 +253,7 @@ spec:
         line: 2,
         column: 1,
         reason: 'UnknownKind',
-        message: "kind \"DRWorkFlow\" does not exist in dr.bkbcs.tencent.com; did you mean DRWorkflow?",
+        message: 'kind "DRWorkFlow" does not exist in dr.bkbcs.tencent.com; did you mean DRWorkflow?',
       },
     ]);
   });
@@ -278,7 +278,7 @@ describe('hostile files', () => {
       'more than 100 aliases',
     ],
     ['an alias without an anchor', 'a: *b', 'b'],
-['a duplicate key', 'kind: DRPlan\nspec: 1\nkind: x', 'duplicate key "kind"'],
+    ['a duplicate key', 'kind: DRPlan\nspec: 1\nkind: x', 'duplicate key "kind"'],
     ['a NUL', 'kind: "a\0"', 'control character \\x00'],
     ['open brackets', '['.repeat(200_000), 'nested more than 500'],
     ['deep lists', '- '.repeat(200_000), 'nested more than 500'],
@@ -295,7 +295,11 @@ describe('hostile files', () => {
     ],
     ['an unterminated string', `a: "${'x'.repeat(100_000)}`, 'quote'],
     ['a list', '- a', 'is not an object'],
-['a number that JSON cannot represent', 'a: 123456789012345678901234567890', 'cannot be represented exactly'],
+    [
+      'a number that JSON cannot represent',
+      'a: 123456789012345678901234567890',
+      'cannot be represented exactly',
+    ],
   ])('%s [S6.17]', (_, text, message) => {
     const started = performance.now();
     const { faults } = check(text);
@@ -470,8 +474,8 @@ describe('kinds without custom validation rules', () => {
       'error InvalidField spec.colour: is "blue"; must be one of red, green',
       'error InvalidField spec.watts: is "5"; must be a number',
       'error InvalidField spec.label: is "A"; must match /^[a-z]+$/',
-      "error InvalidField spec.bulbs[0].socket: is missing; must be a string",
-      "warning UnknownField spec.bulbs[0].sockett: is an unknown field: kubectl rejects it, and other clients drop it; did you mean socket?",
+      'error InvalidField spec.bulbs[0].socket: is missing; must be a string',
+      'warning UnknownField spec.bulbs[0].sockett: is an unknown field: kubectl rejects it, and other clients drop it; did you mean socket?',
     ]);
     expect(found(text({ colour: 'red', tags: { a: { notes: 'x' } } }))).toEqual([
       expect.stringContaining('warning UnknownField spec.tags.a.notes'),
@@ -479,7 +483,7 @@ describe('kinds without custom validation rules', () => {
     expect(found(text([]))).toEqual(['error InvalidField spec: is a list of 0; must be an object']);
   });
 
-  it('must have a supported version and be unique, and default to the command\'s namespace', () => {
+  it("must have a supported version and be unique, and default to the command's namespace", () => {
     expect(found(text({ colour: 'red' }, { apiVersion: 'toy.drover.dev/v2' }))).toEqual([
       'error InvalidField apiVersion: is "toy.drover.dev/v2"; a Lamp must have toy.drover.dev/v1',
     ]);
@@ -497,7 +501,7 @@ describe('kinds without custom validation rules', () => {
         kinds,
       );
     expect(ofGroup('toy.drover.dev/v1', 'DRPlan').faults[0]?.message).toBe(
-      "kind \"DRPlan\" does not exist in toy.drover.dev; it has Lamp",
+      'kind "DRPlan" does not exist in toy.drover.dev; it has Lamp',
     );
     expect(ofGroup('dr.bkbcs.tencent.com/v1alpha1', 'Lamp').faults).toHaveLength(1);
     expect([...ofGroup('lights.example.com/v1', 'Lamp').others]).toEqual([['Lamp', 1]]);

@@ -107,7 +107,7 @@ describe('the suggested next step', () => {
         { style, now: 0, say: (command) => command },
       ).join('\n');
     };
-    expect(after('StageFailed')).toContain("to resume the revert after fixing the cause: revert run-0");
+    expect(after('StageFailed')).toContain('to resume the revert after fixing the cause: revert run-0');
     expect(after('NothingToUndo')).not.toContain('to resume the revert');
   });
 });

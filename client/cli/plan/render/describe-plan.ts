@@ -31,7 +31,7 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
       ['Last success', last?.name === status.lastExecutionRef ? undefined : status.lastExecutionRef],
       ['Failure policy', spec.failurePolicy ?? 'Stop'],
       ['On failure', spec.onFailure ?? 'Stop'],
-['Runs as', spec.serviceAccountName ?? 'the installation default'],
+      ['Runs as', spec.serviceAccountName ?? 'the installation default'],
       ['Parameters', parametersText(spec.globalParams)],
       ['Could run in parallel', describeWaves(spec.stages, spec.maxConcurrentStages ?? 1)],
     ],

@@ -21,7 +21,7 @@ it('describes which namespaces a policy applies to, and what it allows', () => {
   ).map((line) => line.replaceAll(/ +/g, ' ').trim());
   expect(lines).toContain('Policy: shops');
   expect(lines).toContain('For plans in: shop-*');
-  expect(lines).toContain("Accounts: any that the author and the requester may use");
+  expect(lines).toContain('Accounts: any that the author and the requester may use');
   expect(lines).toContain('Hosts: gslb.example.com');
   expect(lines).toContain('Allows: RBAC');
   expect(lines).toContain('Patch on ConfigMap, Deployment of core, apps');

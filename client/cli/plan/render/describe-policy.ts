@@ -17,7 +17,10 @@ export function describePolicy({ metadata, spec }: DRPolicy, { style, now }: Des
       ['Hosts', list(spec.hosts, 'any that the worker egress policy allows')],
       ['API servers', list(spec.clusters, 'any that is reachable')],
       ['Allows', list(spec.allow, 'no escalation')],
-      ['Kinds', spec.kinds === undefined ? 'any that the ServiceAccount may use, except escalations' : undefined],
+      [
+        'Kinds',
+        spec.kinds === undefined ? 'any that the ServiceAccount may use, except escalations' : undefined,
+      ],
       ['Created', timeWithAge(creationTimestamp, age(creationTimestamp, now))],
     ],
     style,

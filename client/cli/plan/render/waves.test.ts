@@ -14,9 +14,9 @@ describe('stages that could run in parallel', () => {
     expect(describeWaves(graph)).toBe('a + b; c + d');
   });
 
-  it('are shown with the plan\'s concurrency limit', () => {
+  it("are shown with the plan's concurrency limit", () => {
     expect(describeWaves(graph, 1)).toBe(
-      "a + b; c + d (maxConcurrentStages is 1, so they run one at a time)",
+      'a + b; c + d (maxConcurrentStages is 1, so they run one at a time)',
     );
     expect(describeWaves(graph, 3)).toBe('a + b; c + d (at most 3 at once)');
   });

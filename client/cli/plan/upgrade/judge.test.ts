@@ -78,12 +78,10 @@ describe('an upgrade', () => {
       notes({ definitions: [{ kind: 'DRPlan', state: 'newer', lacks: [], beyond: ['spec.b'] }] }),
     ).toContain('keep the current CRDs');
     expect(notes({ programs: [running('0.1.0'), running('0.1.4', 'bridge')] })).toContain(
-      "multiple versions are running: 0.1.0, 0.1.4",
+      'multiple versions are running: 0.1.0, 0.1.4',
     );
     expect(notes({ programs: [running('0.1.0')] })).toContain('no bridge has polled Temporal');
-    expect(notes({ runs: [run('a', { failing: 'nondeterminism' })] })).toContain(
-      '1 run is already stalled',
-    );
+    expect(notes({ runs: [run('a', { failing: 'nondeterminism' })] })).toContain('1 run is already stalled');
     expect(notes({ target: { version: '0.1.0' } })).toContain('0.1.0 is already running');
   });
 });
@@ -111,7 +109,7 @@ describe('a downgrade', () => {
     ).toMatchObject({ direction: 'downgrade', isSafe: true });
   });
 
-  it('has every one-way change documented in its release\'s changelog and in the manual', () => {
+  it("has every one-way change documented in its release's changelog and in the manual", () => {
     const manual = readFileSync('docs/operate/upgrading.md', 'utf8');
     const sections = readFileSync('CHANGELOG.md', 'utf8').split(/^## /m);
     for (const { id, since } of STEPS) {

@@ -31,7 +31,9 @@ export async function give(
   const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.say);
   const { spec, status } = execution;
   if (isTerminalExecution(status?.phase)) {
-    throw new CliError(`execution "${name}" has already finished (${status?.phase}), so it has no pending approval`);
+    throw new CliError(
+      `execution "${name}" has already finished (${status?.phase}), so it has no pending approval`,
+    );
   }
   const pending = choose(execution, name, options);
   const { state } = pending;

@@ -141,19 +141,16 @@ async function addRing(
 }
 
 const notInstalled = ({ context, kube }: Cluster): CliError =>
-  new CliError(
-    `context ${context} (${kube.server}) has no Drover CRDs: there is nothing to back up`,
-    {
-      hints: ['check that this is the right cluster'],
-    },
-  );
+  new CliError(`context ${context} (${kube.server}) has no Drover CRDs: there is nothing to back up`, {
+    hints: ['check that this is the right cluster'],
+  });
 
 function told(error: unknown): unknown {
   if (!(error instanceof KubeError)) return error;
   if (error.code === 403) {
     return new CliError(`missing read permissions: ${error.message}; no archive was written`, {
       hints: [
-        'run the backup as a user who can list Drover\'s custom resources, ControllerRevisions and Secrets in all namespaces',
+        "run the backup as a user who can list Drover's custom resources, ControllerRevisions and Secrets in all namespaces",
       ],
       cause: error,
     });
@@ -184,7 +181,9 @@ function report({ terminal }: CommandContext, file: string, { manifest, bytes, s
     namespace === null
       ? 'Temporal'
       : `Temporal namespace "${namespace}"${address === null ? '' : ` at ${address}`}`;
-  note(`  not included: the database of ${where}, which holds the runs themselves; back it up at the same time`);
+  note(
+    `  not included: the database of ${where}, which holds the runs themselves; back it up at the same time`,
+  );
   if (manifest.live.length > 0)
     note(
       style.warn(
@@ -193,12 +192,8 @@ function report({ terminal }: CommandContext, file: string, { manifest, bytes, s
     );
   if (manifest.secrets === 'included') return;
   note(style.warn('  WARNING: WITHOUT SECRETS. After a restore from this archive alone:'));
+  note(style.warn('    active runs stall (NotSealed): the archive has no seal keys (Secret drover-seal)'));
   note(
-    style.warn('    active runs stall (NotSealed): the archive has no seal keys (Secret drover-seal)'),
-  );
-  note(
-    style.warn(
-      '    reverts that restore objects fail (PriorStateMissing): the archive has no prior state',
-    ),
+    style.warn('    reverts that restore objects fail (PriorStateMissing): the archive has no prior state'),
   );
 }

@@ -43,8 +43,7 @@ export async function cancel(context: CommandContext, text: string, options: Can
     throw new CliError(
       `execution "${name}" has already finished (${status?.phase}); there is nothing to cancel`,
       {
-        hints:
-          spec.operationType === 'Execute' ? [`to revert it: ${context.say(`revert ${name}`)}`] : [],
+        hints: spec.operationType === 'Execute' ? [`to revert it: ${context.say(`revert ${name}`)}`] : [],
       },
     );
   }

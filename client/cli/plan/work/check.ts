@@ -71,7 +71,8 @@ async function cleanUp(
     return;
   }
   const left = await scratch.remove(timeout * 1000);
-  if (left.length > 0) terminal.note(`still present after ${timeout} s: ${left.join(', ')}; delete them manually`);
+  if (left.length > 0)
+    terminal.note(`still present after ${timeout} s: ${left.join(', ')}; delete them manually`);
 }
 
 async function report(

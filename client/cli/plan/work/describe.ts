@@ -138,7 +138,8 @@ async function stateInTemporal(
       if (run === undefined) return `${temporal.address} has no record of this run`;
       const waiting =
         run.waiting === undefined ? '' : `, waiting for a worker since ${run.waiting.since.toISOString()}`;
-      const failing = run.failing === undefined ? '' : `, its workflow task is failing: ${run.failing.message}`;
+      const failing =
+        run.failing === undefined ? '' : `, its workflow task is failing: ${run.failing.message}`;
       return `${run.state}${waiting}${failing}`;
     } finally {
       await temporal.close();

@@ -100,18 +100,20 @@ export async function importAll(
 
 function refuseNonsense(paths: readonly string[], options: ImportOptions): void {
   if ((options.cluster === true) === paths.length > 0) {
-    throw usageError(
-      'specify either files or --cluster',
-      'import plans/',
-      'import --cluster -n NAMESPACE',
-    );
+    throw usageError('specify either files or --cluster', 'import plans/', 'import --cluster -n NAMESPACE');
   }
   if (options.write === true && (options.cluster === true || paths.includes('-'))) {
-    throw usageError('--write edits files in place, so it cannot be used with --cluster or standard input', 'write to a directory with --to DIR');
+    throw usageError(
+      '--write edits files in place, so it cannot be used with --cluster or standard input',
+      'write to a directory with --to DIR',
+    );
   }
   const { jobTimeout, serviceAccount } = options;
   if (jobTimeout !== undefined && parseDuration(jobTimeout) === undefined) {
-    throw usageError(`--job-timeout ${jobTimeout} is not a valid duration`, 'use a value such as 90s, 30m or 2h');
+    throw usageError(
+      `--job-timeout ${jobTimeout} is not a valid duration`,
+      'use a value such as 90s, 30m or 2h',
+    );
   }
   const [problem] = checkName(serviceAccount, '--service-account', 'subdomain');
   if (problem !== undefined) throw usageError(`${problem.path} ${problem.message}`);

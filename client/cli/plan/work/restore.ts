@@ -335,7 +335,9 @@ async function tellRuns({ context, cluster, archive, found }: Restore): Promise<
     try {
       for (const { cluster: id, workflowIds } of await findOtherRuns(access.runs, found.cluster.uid)) {
         terminal.out(`open Temporal runs of cluster ${id}: ${workflowIds.join(', ')}`);
-        terminal.note('  this cluster will not resume or clean up these runs; if that cluster is permanently lost:');
+        terminal.note(
+          '  this cluster will not resume or clean up these runs; if that cluster is permanently lost:',
+        );
         terminal.note(`  ${endOtherRuns(id, target.namespace)}`);
       }
     } finally {

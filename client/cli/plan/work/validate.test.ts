@@ -107,10 +107,7 @@ it('reports when there is nothing to validate', async () => {
   await writeFile(join(folder, 'c.yaml'), 'kind: ConfigMap');
   const { code, notes } = await run(folder);
   expect(code).toBe(1);
-  expect(notes).toEqual([
-    'ignored: 1 ConfigMap',
-    "no workflows, plans or executions found in the input",
-  ]);
+  expect(notes).toEqual(['ignored: 1 ConfigMap', 'no workflows, plans or executions found in the input']);
 });
 
 it('does not ignore a misspelled kind of this API group', async () => {

@@ -39,7 +39,10 @@ export async function validate(
   const { terminal } = context;
   const named = [...paths, ...(options.file ?? [])];
   if (named.length === 0) {
-    throw usageError('no files specified', 'drover validate plans/   files, directories, or - for standard input');
+    throw usageError(
+      'no files specified',
+      'drover validate plans/   files, directories, or - for standard input',
+    );
   }
   const { texts, faults } = await readSources(named, () => readStdin(process.stdin));
   const parsed = texts.map(parseManifests);
@@ -128,7 +131,6 @@ function summaryOf(checked: readonly CheckedObject[], errors: number, warnings: 
     .filter(({ kind, found }) => found > 0 || COUNTED_AT_ZERO.has(kind))
     .map(({ text }) => text)
     .join(', ');
-  if (checked.length === 0 && errors === 0)
-    return 'no workflows, plans or executions found in the input';
+  if (checked.length === 0 && errors === 0) return 'no workflows, plans or executions found in the input';
   return `${what}: ${count(errors, 'error')}, ${count(warnings, 'warning')}`;
 }

@@ -27,7 +27,7 @@ export function addFlow(program: Command, perform: Perform): void {
     .action((target: string | undefined, { output }: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) => (await import('../work/look.js')).get(context, target, output)),
     );
-  about('describe', 'show a flow\'s progress, what it is waiting for and what to do next').action(
+  about('describe', "show a flow's progress, what it is waiting for and what to do next").action(
     (target: string, _flags, self: Command) =>
       perform(self, async (context) => (await import('../work/look.js')).describe(context, target)),
   );

@@ -6,8 +6,13 @@ export function addGenerate(program: Command, perform: Perform): void {
   const generate = program.command('generate').description('generate files from definitions');
   generate
     .command('operator')
-    .description('generate an operator\'s CRDs, RBAC and reference; -n sets the namespace of its ServiceAccounts')
-    .argument('<module>', 'JavaScript file whose default export comes from defineOperator; the file is executed')
+    .description(
+      "generate an operator's CRDs, RBAC and reference; -n sets the namespace of its ServiceAccounts",
+    )
+    .argument(
+      '<module>',
+      'JavaScript file whose default export comes from defineOperator; the file is executed',
+    )
     .requiredOption('--to <dir>', 'output directory')
     .action((module: string, { to }: { to: string }, self: Command) =>
       perform(self, async (context) => (await import('../work/generate.js')).generate(context, module, to)),

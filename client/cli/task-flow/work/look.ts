@@ -63,7 +63,7 @@ export async function describe(context: CommandContext, target: string): Promise
   const cluster = await context.openCluster();
   const { object } = await findObject(cluster, target);
   const report = await askWorkflow(context, cluster, object).catch(() => undefined);
-  if (report === undefined) terminal.note('cannot query the workflow; showing the object\'s status instead');
+  if (report === undefined) terminal.note("cannot query the workflow; showing the object's status instead");
   terminal.out(
     describeFlow(report ?? object.status ?? {}, {
       target,

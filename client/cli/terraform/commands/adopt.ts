@@ -19,5 +19,7 @@ export function addTfAdopt(tf: Command, perform: Perform): void {
   ).action((workspace: string, options: AdoptOptions, self: Command) =>
     perform(self, async (context) => (await import('../work/adopt.js')).adopt(context, workspace, options)),
   );
-  addExamples(command, [['tf adopt network', 'adopt the state of a recreated workspace that reports FormerState']]);
+  addExamples(command, [
+    ['tf adopt network', 'adopt the state of a recreated workspace that reports FormerState'],
+  ]);
 }

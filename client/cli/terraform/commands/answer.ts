@@ -7,7 +7,10 @@ const ANSWERS = {
     summary: 'approve the pending plan of a run',
     effect: 'The approval applies only to the plan that is shown, identified by its digest.',
   },
-  reject: { summary: 'reject the pending plan of a run', effect: 'The run is canceled with reason Rejected.' },
+  reject: {
+    summary: 'reject the pending plan of a run',
+    effect: 'The run is canceled with reason Rejected.',
+  },
 } as const;
 
 /** `drover tf approve|reject RUN`. The reviewer is the kubeconfig's user, as authenticated by the API server. */

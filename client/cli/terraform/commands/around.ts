@@ -9,7 +9,7 @@ export function addTfAround(tf: Command, perform: Perform): void {
     .command('triggers')
     .summary('list, disable or enable the triggers of a run')
     .description(
-      'List the workspaces in which a run starts new runs after it is applied. You can disable or re-enable a trigger for this run until the run\'s state is saved.',
+      "List the workspaces in which a run starts new runs after it is applied. You can disable or re-enable a trigger for this run until the run's state is saved.",
     )
     .argument('<run>', 'name of the run')
     .option('--off <trigger>', 'disable this trigger for this run')

@@ -18,7 +18,10 @@ export function addTfEnv(tf: Command, perform: Perform): void {
     perform(self, async (context) => (await import('../work/env.js')).env(context, workspace, options)),
   );
   addExamples(command, [
-    ['tf env network --block > backend_override.tf', 'write the backend block to the configuration directory'],
+    [
+      'tf env network --block > backend_override.tf',
+      'write the backend block to the configuration directory',
+    ],
     ['tf env network --account me', 'print the variables; use eval "$(…)" to set them in a shell'],
   ]);
 }

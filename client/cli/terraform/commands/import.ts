@@ -11,7 +11,10 @@ export function addTfImport(tf: Command, perform: Perform): void {
       'Convert saved REST API responses from the IaC platform that you are migrating from. With --to, write the resulting manifests and states. Anything that cannot be imported is listed: secrets (which the responses omit), configurations and finished runs. Workspaces are written with planOnly, so nothing is applied yet. The cluster is not changed. Exits with 1 if required input is still missing.',
     )
     .argument('<file...>', 'JSON files, or directories that contain them')
-    .option('--to <dir>', 'write manifests and states to this directory; existing files are never overwritten')
+    .option(
+      '--to <dir>',
+      'write manifests and states to this directory; existing files are never overwritten',
+    )
     .option(
       '--configurations <dir>',
       'directory with one configuration per workspace, each in a subdirectory named after it',

@@ -18,7 +18,9 @@ export function addTfLock(tf: Command, perform: Perform): void {
         (await import('../work/lock.js')).setLock(context, true, workspace, options),
       ),
     );
-  addExamples(lock, [['tf lock network --reason "change freeze until Monday"', 'block all runs during a change freeze']]);
+  addExamples(lock, [
+    ['tf lock network --reason "change freeze until Monday"', 'block all runs during a change freeze'],
+  ]);
   const unlock = tf
     .command('unlock')
     .summary('unlock a workspace')

@@ -9,7 +9,7 @@ export function addTfLogs(tf: Command, perform: Perform): void {
     .command('logs')
     .summary('print the engine logs of a run')
     .description(
-      'Print the engine output for each plan of a run, then for its apply. The values of sensitive variables are redacted before the logs leave the engine\'s host.',
+      "Print the engine output for each plan of a run, then for its apply. The values of sensitive variables are redacted before the logs leave the engine's host.",
     )
     .argument('<run>', 'name of the run')
     .option('-f, --follow', 'stream the logs until the run finishes')

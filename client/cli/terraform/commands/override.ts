@@ -20,7 +20,10 @@ export function addTfOverride(tf: Command, perform: Perform): void {
       ),
     );
   addExamples(command, [
-    ['tf override network-x7k2p cost-check --comment "agreed with finance"', 'override a task and record the reason'],
+    [
+      'tf override network-x7k2p cost-check --comment "agreed with finance"',
+      'override a task and record the reason',
+    ],
     [
       'kubectl annotate tfr network-x7k2p iac.drover.dev/override="cost-check agreed with finance"',
       'do the same with kubectl',

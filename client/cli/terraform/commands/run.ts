@@ -11,7 +11,7 @@ const KINDS_OF_RUN = {
   plan: {
     summary: 'plan a workspace without applying',
     description:
-      'Create a plan_only run and watch it. With --files, plan the configuration in a local directory instead of the workspace\'s own; this requires permission to update the workspace.',
+      "Create a plan_only run and watch it. With --files, plan the configuration in a local directory instead of the workspace's own; this requires permission to update the workspace.",
   },
 } as const;
 
@@ -25,7 +25,11 @@ export function addTfRun(tf: Command, perform: Perform): void {
       .description(description)
       .argument('<workspace>', 'name of the workspace')
       .option('--name <name>', 'name of the run (default: generated from the workspace name)')
-      .option('--target <address>', 'limit the run to this resource and its dependencies; may be repeated', collect)
+      .option(
+        '--target <address>',
+        'limit the run to this resource and its dependencies; may be repeated',
+        collect,
+      )
       .option('--replace <address>', 'force replacement of this resource; may be repeated', collect)
       .option('--var <key=value>', 'set a variable for this run; may be repeated', collect)
       .option('--destroy', word === 'run' ? 'destroy all resources' : 'plan to destroy all resources')
@@ -39,7 +43,9 @@ export function addTfRun(tf: Command, perform: Perform): void {
       command
         .option('--files <dir>', 'local directory with the configuration to plan')
         .addOption(
-          new Option('--drift', 'check for drift between the real resources and the state').conflicts('files'),
+          new Option('--drift', 'check for drift between the real resources and the state').conflicts(
+            'files',
+          ),
         );
     }
     command

@@ -12,4 +12,7 @@ export const addServerOptions = (command: Command): Command =>
       '--account <[namespace/]name>',
       'ServiceAccount to authenticate as (also: DROVER_TF_ACCOUNT; the local environment has a default)',
     )
-    .option('--token-file <file>', 'file containing a token with audience drover-server, used instead of --account');
+    .option(
+      '--token-file <file>',
+      'file containing a token with audience drover-server, used instead of --account',
+    );

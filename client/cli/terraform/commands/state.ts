@@ -37,10 +37,17 @@ export function addTfState(tf: Command, perform: Perform): void {
       ),
     );
   addExamples(
-    add('pull', 'download the latest state or an earlier version', 'Download a state exactly as it is stored.', (command) =>
-      command
-        .option('--at <version>', 'version number to download instead of the latest', versionNumber)
-        .option('--file <file>', 'write to this file, readable only by its owner (default: standard output)'),
+    add(
+      'pull',
+      'download the latest state or an earlier version',
+      'Download a state exactly as it is stored.',
+      (command) =>
+        command
+          .option('--at <version>', 'version number to download instead of the latest', versionNumber)
+          .option(
+            '--file <file>',
+            'write to this file, readable only by its owner (default: standard output)',
+          ),
     ),
     [['tf state pull network --file network.tfstate', 'save the latest state to a file']],
   );
@@ -51,7 +58,12 @@ export function addTfState(tf: Command, perform: Perform): void {
       'Upload a state file as the latest version while holding the workspace lock. It must have the same lineage as the current state and a higher serial.',
       (command) => command.requiredOption('--file <file>', 'state file to upload').addOption(yesOption()),
     ),
-    [['tf state push network --file fixed.tfstate', 'show the changes, ask for confirmation and upload the state']],
+    [
+      [
+        'tf state push network --file fixed.tfstate',
+        'show the changes, ask for confirmation and upload the state',
+      ],
+    ],
   );
   addExamples(
     add(
@@ -81,17 +93,21 @@ export function addTfState(tf: Command, perform: Perform): void {
       'roll the state back to an earlier version',
       'Store a copy of an earlier state as the latest version while holding the workspace lock. Only the state is rolled back; the real resources do not change.',
       (command) =>
-        command.requiredOption('--to <n>', 'version number to roll back to', versionNumber).addOption(yesOption()),
+        command
+          .requiredOption('--to <n>', 'version number to roll back to', versionNumber)
+          .addOption(yesOption()),
     ),
     [['tf state rollback network --to 4', 'show the changes, ask for confirmation and roll back']],
   );
   addExamples(
     add(
       'unlock',
-      'remove a state lock held by a user\'s engine',
+      "remove a state lock held by a user's engine",
       'Remove a state lock left behind by an engine that a user ran directly. A lock held by a run is never released.',
       (command) =>
-        command.option('--id <id>', 'remove the lock only if it has this ID, as printed by the engine').addOption(yesOption()),
+        command
+          .option('--id <id>', 'remove the lock only if it has this ID, as printed by the engine')
+          .addOption(yesOption()),
     ),
     [['tf state unlock network', 'remove the lock after an engine crashed']],
   );

@@ -37,7 +37,8 @@ export function addTfStop(tf: Command, perform: Perform): void {
       'kill',
       'kill the engine of an apply that ignores an interrupt',
       'Kill the engine of an apply, no sooner than one minute after it was interrupted. The outcome of its operations in progress is then unknown: the run ends as apply_unknown, and a reconcile run determines what happened.',
-      (command) => command.requiredOption('--reason <text>', 'reason for the kill, recorded in the status of the run'),
+      (command) =>
+        command.requiredOption('--reason <text>', 'reason for the kill, recorded in the status of the run'),
     ),
     [['tf kill network-x7k2p --reason "the provider hangs"', 'stop an apply as a last resort']],
   );
@@ -46,8 +47,17 @@ export function addTfStop(tf: Command, perform: Perform): void {
       'release',
       'end a run whose host is permanently gone',
       'End a run whose host no longer responds. Your request is accepted as proof that the engine is dead. If the engine is still running, it interrupts itself and any state that it uploads is stored separately. The latest stored state remains the current one.',
-      (command) => command.requiredOption('--reason <text>', 'how you know that the host is gone, recorded in the status of the run'),
+      (command) =>
+        command.requiredOption(
+          '--reason <text>',
+          'how you know that the host is gone, recorded in the status of the run',
+        ),
     ),
-    [['tf release network-x7k2p --reason "node 7 was scrapped"', 'release a HostSilent run whose host is gone']],
+    [
+      [
+        'tf release network-x7k2p --reason "node 7 was scrapped"',
+        'release a HostSilent run whose host is gone',
+      ],
+    ],
   );
 }

@@ -16,5 +16,7 @@ export function addTfWatch(tf: Command, perform: Perform): void {
     .action((run: string, options: WatchRunOptions, self: Command) =>
       perform(self, async (context) => (await import('../work/watch.js')).watch(context, run, options)),
     );
-  addExamples(command, [['tf watch network-x7k2p --until-end', 'watch until the run finishes, even while it waits for approval']]);
+  addExamples(command, [
+    ['tf watch network-x7k2p --until-end', 'watch until the run finishes, even while it waits for approval'],
+  ]);
 }

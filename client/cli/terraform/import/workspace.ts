@@ -15,7 +15,11 @@ export function workspaceSpec(conversion: Conversion, name: string, fields: Fiel
   if (wasLocked)
     find({ effect: 'note', about, message: `was locked: ${textOf(fields, 'lock_reason') ?? 'no reason'}` });
   if (flagOf(fields, 'auto_apply') === true)
-    find({ effect: 'note', about, message: 'had auto-apply enabled; set autoApply when you remove planOnly' });
+    find({
+      effect: 'note',
+      about,
+      message: 'had auto-apply enabled; set autoApply when you remove planOnly',
+    });
   if (flagOf(fields, 'plan_only') === true)
     find({ effect: 'note', about, message: 'was already plan-only; keep planOnly set' });
   return {

@@ -80,7 +80,9 @@ function approvalLines(run: TerraformRun, workspace: Workspace | undefined): str
   const who = named.length === 0 ? 'any user with the approve verb on the workspace' : named.join(', ');
   return [
     oneLine(`needs ${quorum} of: ${who}${excludeRequester === true ? '; excluding the requester' : ''}`),
-    ...(status.approveBy === undefined ? [] : [`the run is canceled unless approved by ${oneLine(status.approveBy)}`]),
+    ...(status.approveBy === undefined
+      ? []
+      : [`the run is canceled unless approved by ${oneLine(status.approveBy)}`]),
     ...(status.acknowledge ?? []).map(({ word, why }) => oneLine(`must acknowledge ${word}: ${why}`)),
     ...answers,
   ];

@@ -18,7 +18,7 @@ const planned = {
   changesChange: 0,
   changesDestroy: 1,
   requester: 'alice',
-  conditions: [conditionIs('Progressing', 'False', 'ApprovalRequired', "waiting for approval")],
+  conditions: [conditionIs('Progressing', 'False', 'ApprovalRequired', 'waiting for approval')],
   approveBy: '2026-12-01T10:00:00Z',
   resources: [
     { resourceAddress: 'terraform_data.a["x\u001b[31m y"]', action: 'replace', applyStatus: 'pending' },
@@ -53,12 +53,12 @@ describe('describing a run that is waiting for approval', () => {
   it('shows the counts, the digest, the required approvers, the deadline and the approvals so far', () => {
     expect(lines).toMatch(/Plan: +2 to create, 0 to change, 1 to destroy/);
     expect(lines).toMatch(/Digest: +0123456789ab \(0123456789abcdef/);
-    expect(lines).toContain("needs 2 of: carol, group leads; excluding the requester");
-    expect(lines).toContain("the run is canceled unless approved by 2026-12-01T10:00:00Z");
+    expect(lines).toContain('needs 2 of: carol, group leads; excluding the requester');
+    expect(lines).toContain('the run is canceled unless approved by 2026-12-01T10:00:00Z');
     expect(lines).toContain('approve by carol at 2026-11-30T10:30:00Z: fine');
   });
 
-  it('shows each task\'s result and the planned changes', () => {
+  it("shows each task's result and the planned changes", () => {
     expect(lines).toMatch(/cost-check +post_plan +mandatory +overridden +overridden by bob; too dear/);
     expect(lines).toMatch(/replace +terraform_data\.a\["x/);
     expect(lines).toContain('and 3 more');

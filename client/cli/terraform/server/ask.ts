@@ -47,7 +47,9 @@ export function openDesk({ url, ca, token, whose }: ServerAccess): ServerDesk {
           hints:
             answer.status >= 500
               ? ['run the command again to retry; see the drover-server log for details']
-              : [`the request used ${whose}; see "People" under "Operating drover-server" in the Drover manual`],
+              : [
+                  `the request used ${whose}; see "People" under "Operating drover-server" in the Drover manual`,
+                ],
         });
       return answer;
     },
@@ -71,7 +73,9 @@ function addressOf(url: string): URL {
   const base = URL.canParse(url) ? new URL(url) : undefined;
   const isSafe = base?.protocol === 'https:' || (base?.protocol === 'http:' && LOOPBACK.test(base.hostname));
   if (base !== undefined && isSafe) return base;
-  throw new CliError(`invalid server address ${url}: requests contain a token, so use https, or http on loopback only`);
+  throw new CliError(
+    `invalid server address ${url}: requests contain a token, so use https, or http on loopback only`,
+  );
 }
 
 function headersOf(body: { json: unknown } | { bytes: Buffer } | undefined): Record<string, string> {

@@ -27,7 +27,7 @@ export function personWaitOf(run: TerraformRun): PersonWait | undefined {
     }
     case 'HostSilent':
       return {
-        what: 'its engine\'s host is not responding',
+        what: "its engine's host is not responding",
         next: [`tf describe ${name}`, `tf release ${name} --reason "the host is permanently gone"`],
       };
     case 'Stuck':

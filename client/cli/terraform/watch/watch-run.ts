@@ -78,7 +78,9 @@ function tellEnd(context: CommandContext, run: TerraformRun): number {
   }
   const { phase } = run.status ?? {};
   if (phase === 'apply_unknown')
-    context.terminal.note(`to list the resources in doubt: ${context.say(`tf describe ${run.metadata.name}`)}`);
+    context.terminal.note(
+      `to list the resources in doubt: ${context.say(`tf describe ${run.metadata.name}`)}`,
+    );
   return exitCodeOf(phase);
 }
 

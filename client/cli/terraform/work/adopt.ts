@@ -60,7 +60,9 @@ export async function adopt(context: CommandContext, text: string, options: Adop
             : []),
           ...(held === undefined
             ? []
-            : ['its last apply may have created resources that are not in this state; review the next plan carefully']),
+            : [
+                'its last apply may have created resources that are not in this state; review the next plan carefully',
+              ]),
           ...(options.from === undefined
             ? []
             : ['if that workspace still exists, both workspaces will manage the same resources']),

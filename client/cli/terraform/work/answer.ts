@@ -28,7 +28,9 @@ export async function give(
   options: AnswerOptions,
 ): Promise<number> {
   if (options.digest !== undefined && !/^[0-9a-f]{12,64}$/.test(options.digest))
-    throw usageError(`--digest ${options.digest}: expected at least the first 12 digits of a digest, in lower case`);
+    throw usageError(
+      `--digest ${options.digest}: expected at least the first 12 digits of a digest, in lower case`,
+    );
   const { name } = tfNameOf(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
@@ -54,7 +56,10 @@ export async function give(
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
-          ['run', `${name}, ${phaseOf(run)}, requested by ${oneLine(run.status?.requester ?? 'an unknown user')}`],
+          [
+            'run',
+            `${name}, ${phaseOf(run)}, requested by ${oneLine(run.status?.requester ?? 'an unknown user')}`,
+          ],
           ['plan', planSummaryOf(run.status) ?? 'none'],
           ...changesShown(run).map((line) => ['', line] as const),
           ['approved by', approvalsOf(run)],
@@ -77,7 +82,9 @@ function digestOf(context: CommandContext, run: TerraformRun, wanted: string | u
   const { name } = run.metadata;
   const { phase, planDigest } = run.status ?? {};
   if (hasEnded(run))
-    throw new CliError(`run "${name}" has already finished (${phaseOf(run)}); there is nothing to approve or reject`);
+    throw new CliError(
+      `run "${name}" has already finished (${phaseOf(run)}); there is nothing to approve or reject`,
+    );
   if (phase !== 'apply_pending' || planDigest === undefined)
     throw new CliError(`run "${name}" has no plan waiting for approval yet (${phaseOf(run)})`, {
       hints: [`watch it: ${context.say(`tf watch ${name}`)}`],

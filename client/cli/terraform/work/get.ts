@@ -53,7 +53,9 @@ export async function get(
   const shown = groups.filter(({ objects }) => objects.length > 0);
   if (shown.length === 0) {
     const words = kinds.map((kind) => descriptorOf(kind).words).join(', ');
-    terminal.note(`no ${words} found in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}`);
+    terminal.note(
+      `no ${words} found in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}`,
+    );
   }
   shown.forEach(({ kind, objects }, index) => {
     if (index > 0) terminal.out('');

@@ -74,7 +74,9 @@ export async function resolve(context: CommandContext, text: string, options: Lo
         warnings:
           doubts.length === 0
             ? []
-            : ['resources in doubt that are not in the state will be created again by the next apply, or orphaned'],
+            : [
+                'resources in doubt that are not in the state will be created again by the next apply, or orphaned',
+              ],
       },
       yes: options.yes === true,
     },

@@ -77,8 +77,7 @@ async function specOf(
   const { target, replace, destroy, description, reconcile, autoApply, files, drift } = options;
   const variables = (options.var ?? []).map((pair) => {
     const [, key, value] = /^([^=]+)=([^]*)$/.exec(pair) ?? [];
-    if (key === undefined || value === undefined)
-      throw usageError(`--var ${pair}: expected KEY=VALUE`);
+    if (key === undefined || value === undefined) throw usageError(`--var ${pair}: expected KEY=VALUE`);
     return { key, value };
   });
   return {
@@ -128,7 +127,9 @@ function intentOf(
       ...(spec.isDestroy === true && applies ? ['all resources in the workspace will be destroyed'] : []),
       ...(status?.lock === undefined
         ? []
-        : [`the state is locked by ${status.lock.kind} ${oneLine(status.lock.holder)}; the run will wait for the lock`]),
+        : [
+            `the state is locked by ${status.lock.kind} ${oneLine(status.lock.holder)}; the run will wait for the lock`,
+          ]),
       ...(how.locked === true
         ? [`the workspace is locked (${how.lockReason ?? 'no reason given'}); the run will wait`]
         : []),

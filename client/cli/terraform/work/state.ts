@@ -79,7 +79,8 @@ async function push(work: Work): Promise<void> {
     throw new CliError(`cannot read ${file}: ${errorMessage(error)}`, { cause: error });
   });
   const changes = diffStates((await states.read()).toString('utf8'), bytes.toString('utf8'));
-  if (changes === undefined) throw new CliError(`${file} is not a state file: expected JSON with "version": 4`);
+  if (changes === undefined)
+    throw new CliError(`${file} is not a state file: expected JSON with "version": 4`);
   await confirm(work, 'Store this state?', [['file', `${file}, ${bytes.length} bytes`]], changes);
   await states.locked('push', (lock) => states.store(lock, bytes));
   context.terminal.note('stored');
@@ -149,7 +150,9 @@ async function rollback(work: Work): Promise<void> {
     'only the state is rolled back: resources created since then remain, and the next plan may create them again',
   ]);
   const made = await states.locked('rollback', (lock) => states.rollBack(lock, to));
-  context.terminal.note(`rolled back to version ${to}, stored as version ${made.version} with serial ${made.serial}`);
+  context.terminal.note(
+    `rolled back to version ${to}, stored as version ${made.version} with serial ${made.serial}`,
+  );
 }
 
 async function unlock(work: Work): Promise<void> {

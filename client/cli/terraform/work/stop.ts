@@ -71,11 +71,15 @@ function warningsOf(verb: Verb, { metadata, status }: TerraformRun, { interrupt 
             `the apply is in progress and will continue; to interrupt it, run "tf cancel ${metadata.name} --interrupt"`,
           ];
     case 'kill':
-      return ['the outcome of operations in progress will be lost: the run will end as apply_unknown and must be reconciled'];
+      return [
+        'the outcome of operations in progress will be lost: the run will end as apply_unknown and must be reconciled',
+      ];
     case 'release':
       return [
         'make sure that the host is gone; otherwise two engines may change the same resources',
-        ...(isApplying ? ['the run will end as apply_unknown, and a reconcile run will determine which resources exist'] : []),
+        ...(isApplying
+          ? ['the run will end as apply_unknown, and a reconcile run will determine which resources exist']
+          : []),
       ];
   }
 }

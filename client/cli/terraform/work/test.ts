@@ -46,7 +46,10 @@ export async function test(
     })) as PingAnswer;
     if (format !== undefined) await printValue(context.terminal, answer, format);
     else if (answer.kind === 'answered') context.terminal.out(`run task ${name} responded`);
-    else context.terminal.out(`run task ${name} failed the test: ${oneLine(`${answer.reason}: ${answer.message}`)}`);
+    else
+      context.terminal.out(
+        `run task ${name} failed the test: ${oneLine(`${answer.reason}: ${answer.message}`)}`,
+      );
     return answer.kind === 'answered' ? EXIT.ok : EXIT.invalid;
   } finally {
     await temporal.close();

@@ -38,7 +38,11 @@ export async function triggers(
   const trigger = all.find((each) => each.name === wanted);
   if (trigger === undefined)
     throw new CliError(`run "${name}" has no trigger "${wanted}"`, {
-      hints: [all.length === 0 ? 'the run has no triggers' : `available triggers: ${all.map((each) => each.name).join(', ')}`],
+      hints: [
+        all.length === 0
+          ? 'the run has no triggers'
+          : `available triggers: ${all.map((each) => each.name).join(', ')}`,
+      ],
     });
   const word = options.on === undefined ? 'off' : 'on';
   await confirmRequest(

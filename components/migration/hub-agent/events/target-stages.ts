@@ -87,7 +87,8 @@ async function rollBack(job: Job, clusters: string[]): Promise<Findings> {
     return objecting([
       {
         cluster: dependant,
-        message: 'it may still need the credential, so the copies of the other clusters are kept; clean it up first',
+        message:
+          'it may still need the credential, so the copies of the other clusters are kept; clean it up first',
       },
     ]);
   const removed = await forClusters(job, failedClusters, (name) => removeCopy(job, name, failedClusters));
@@ -112,9 +113,7 @@ export function applyBundle(job: Job, { clusters }: Bundle): Promise<Tally> {
       const addonConfig = find(HUB_KINDS.addonConfig) as HubObject | undefined;
       if (!job.order.clusters.includes(name)) throw new Refused('the global hub has not announced it');
       if (cluster === undefined || objects.some((one) => one !== cluster && one !== addonConfig))
-        throw new Refused(
-          'a bundle may contain only the cluster\'s ManagedCluster and KlusterletAddonConfig',
-        );
+        throw new Refused("a bundle may contain only the cluster's ManagedCluster and KlusterletAddonConfig");
       return createCopy(job, { cluster, addonConfig }, () => undefined);
     },
   );

@@ -133,7 +133,9 @@ function requireClaim(
     );
   const holder = holderOf(cluster);
   if (holder === undefined)
-    throw new Refused(`its migration mark is missing; on ${context.name} run: ${markCommand(context, name, 'flip')}`);
+    throw new Refused(
+      `its migration mark is missing; on ${context.name} run: ${markCommand(context, name, 'flip')}`,
+    );
   if (holder !== context.run.uid) throw claimedBy(holder);
   return cluster;
 }

@@ -62,7 +62,8 @@ export const TARGET_STEPS: Handlers<Omit<TargetSteps, 'hello'>, TaskContext> = {
     const accepted = input.accepted.flatMap((statement) => verified(context, 'accepted', statement));
     const arrived: string[] = [];
     const tally = await eachCluster(context, input, async (name): Promise<undefined> => {
-      if (!accepted.includes(name)) throw new Refused('the source has not confirmed that it accepts it again');
+      if (!accepted.includes(name))
+        throw new Refused('the source has not confirmed that it accepts it again');
       if (await refuse(context, name, { wasFlipped: input.flipped?.includes(name) === true }))
         arrived.push(name);
     });

@@ -7,11 +7,11 @@ import { path } from '../../../../runtime/options/types.js';
 export const EVENT_TRANSPORTS = group('CloudEvents', {
   'kafka-config': optional(path, {
     means: 'JSON file with the Kafka brokers and their credentials',
-    see: 'migration-events.md',
+    see: 'hub-migration/cloudevents.md',
   }),
   'http-config': optional(path, {
-    means: 'JSON file with the port to listen on and each peer\'s URL and token',
-    see: 'migration-events.md',
+    means: "JSON file with the port to listen on and each peer's URL and token",
+    see: 'hub-migration/cloudevents.md',
   }),
 });
 

@@ -16,7 +16,7 @@ const STATUS: PrinterColumn = {
   name: 'Status',
   type: 'string',
   jsonPath: '.status.status',
-  description: 'The object\'s current activity or state.',
+  description: "The object's current activity or state.",
 };
 const AGE: PrinterColumn = {
   name: 'Age',

@@ -31,8 +31,7 @@ const TIMEOUT_MS = { read: 10_000, write: 240_000 };
 
 export const Database: Peer<DatabaseClient> = (env) => {
   const url = env.OCEANBASE_URL ?? '';
-  if (!URL.canParse(url))
-    throw new Error(`OCEANBASE_URL is "${url}"; it must be the URL of the simulator`);
+  if (!URL.canParse(url)) throw new Error(`OCEANBASE_URL is "${url}"; it must be the URL of the simulator`);
   const ms = (name: string, seconds: number): number => {
     const value = Number(env[name] ?? seconds);
     if (!(value > 0)) throw new Error(`${name} is "${env[name] ?? ''}"; it must be a positive number`);
@@ -50,7 +49,9 @@ export const Database: Peer<DatabaseClient> = (env) => {
       );
       signal.throwIfAborted();
       if (answer === undefined)
-        throw unreachable(`the database of OBCluster "${call.cluster.split('/')[1] ?? ''}" is not responding`);
+        throw unreachable(
+          `the database of OBCluster "${call.cluster.split('/')[1] ?? ''}" is not responding`,
+        );
       if (answer.error === undefined) return answer.rows;
       const message = `${call.statement}: ${answer.error.message}`;
       // Either a server has only just started, or an earlier attempt's statement arrived between this attempt's read

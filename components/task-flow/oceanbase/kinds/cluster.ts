@@ -19,12 +19,12 @@ const template = z
         redoLogStorage: volume.describe('Volume for the redo log.'),
         logStorage: volume.describe('Volume for log files.'),
       })
-      .describe('The server\'s volumes.'),
+      .describe("The server's volumes."),
     podFields: open('Additional fields, labels and annotations for new Pods.').optional(),
   })
   .describe('Template for each server.');
 const monitor = z
-  .object({ image: text('The agent\'s container image.'), resource })
+  .object({ image: text("The agent's container image."), resource })
   .describe('A monitoring sidecar for each new server.')
   .optional();
 
@@ -69,7 +69,7 @@ export const OBCluster = defineKind({
     observer: template,
     monitor,
     parameters: z.array(setting).describe('Database parameters.').optional(),
-    topology: z.array(topology).min(1).describe('The cluster\'s zones.'),
+    topology: z.array(topology).min(1).describe("The cluster's zones."),
     userSecrets: z
       .object({
         root: text('Secret for root; you must create it.'),
@@ -85,7 +85,7 @@ export const OBCluster = defineKind({
     obzones: z
       .array(z.object({ zone: text('Name of the OBZone.'), status: text('Status of the OBZone.') }))
       .default([])
-      .describe('The cluster\'s zones.'),
+      .describe("The cluster's zones."),
     parameters: z.array(setting).default([]).describe('The parameters that have an OBParameter.'),
   }),
   statuses: [
@@ -118,7 +118,7 @@ export const OBZone = defineKind({
     observers: z
       .array(z.object({ server: text('Address of the server.'), status: text('Status of the server.') }))
       .default([])
-      .describe('The zone\'s servers.'),
+      .describe("The zone's servers."),
   }),
   statuses: [
     'new',
@@ -146,10 +146,10 @@ export const OBServer = defineKind({
   }),
   status: z.object({
     image,
-    podPhase: text('Phase of the server\'s Pod.').default(''),
-    ready: z.boolean().default(false).describe('Whether the server\'s Pod is ready.'),
+    podPhase: text("Phase of the server's Pod.").default(''),
+    ready: z.boolean().default(false).describe("Whether the server's Pod is ready."),
     podIp: text('Last known IP address of the Pod.').default(''),
-    serviceIp: text('IP address of the server\'s Service, if it has one.').optional(),
+    serviceIp: text("IP address of the server's Service, if it has one.").optional(),
     nodeIp: text('IP address of the node.').default(''),
     nodeName: text('Name of the node.').optional(),
     obStatus: text('Status of the server as reported by the database.').optional(),
@@ -181,7 +181,7 @@ export const OBParameter = defineKind({
     parameter: z
       .array(setting.extend({ zone: text('The zone.'), server: text('The server.') }))
       .default([])
-      .describe('The parameter\'s value on each server.'),
+      .describe("The parameter's value on each server."),
   }),
   statuses: ['new', 'pending ob', 'matched', 'not match'],
   columns: [

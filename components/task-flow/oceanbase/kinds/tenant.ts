@@ -36,14 +36,14 @@ export const OBTenant = defineKind({
   description: 'A tenant of a cluster: a primary, or the standby of another tenant.',
   spec: z.object({
     obcluster: text('The OBCluster, in the same namespace.'),
-    tenantName: text('The tenant\'s name in the database.').regex(
+    tenantName: text("The tenant's name in the database.").regex(
       /^[_a-zA-Z][_a-zA-Z0-9]{0,127}$/,
       'must consist of letters, digits and "_", and must not start with a digit',
     ),
     unitNum: count('Number of units in each zone.').min(1),
     forceDelete: z.boolean().default(false).describe('Drop the tenant without using the recycle bin.'),
-    charset: text('The tenant\'s character set.').default('utf8mb4'),
-    collate: text('The tenant\'s collation; applies only at creation.').optional(),
+    charset: text("The tenant's character set.").default('utf8mb4'),
+    collate: text("The tenant's collation; applies only at creation.").optional(),
     connectWhiteList: text('Client addresses that are allowed to connect.').default('%'),
     pools: z
       .array(
@@ -55,10 +55,10 @@ export const OBTenant = defineKind({
         }),
       )
       .min(1)
-      .describe('The tenant\'s resource pools, by zone.'),
-    tenantRole: text('PRIMARY or STANDBY; applies only at creation. The status shows the current role.').default(
-      'PRIMARY',
-    ),
+      .describe("The tenant's resource pools, by zone."),
+    tenantRole: text(
+      'PRIMARY or STANDBY; applies only at creation. The status shows the current role.',
+    ).default('PRIMARY'),
     source: z
       .object({
         tenant: text('The OBTenant of the primary.').optional(),
@@ -83,19 +83,19 @@ export const OBTenant = defineKind({
         }),
       )
       .default([])
-      .describe('The tenant\'s resource pools in the database.'),
+      .describe("The tenant's resource pools in the database."),
     tenantRecordInfo: z
       .object({
         tenantID: count('Numeric ID of the tenant.'),
-        primaryZone: text('Zones that hold the tenant\'s leaders.'),
-        locality: text('Placement of the tenant\'s replicas.'),
-        poolList: text('The tenant\'s resource pools.'),
+        primaryZone: text("Zones that hold the tenant's leaders."),
+        locality: text("Placement of the tenant's replicas."),
+        poolList: text("The tenant's resource pools."),
         connectWhiteList: text('Client addresses that are allowed to connect.').optional(),
-        charset: text('The tenant\'s character set.').optional(),
+        charset: text("The tenant's character set.").optional(),
       })
       .describe('The tenant as reported by the database.')
       .optional(),
-    tenantRole: text('The tenant\'s current role in the database.').optional(),
+    tenantRole: text("The tenant's current role in the database.").optional(),
     credentials,
   }),
   statuses: [

@@ -19,12 +19,15 @@ test.each([
   ['silent', 'silent', 'none', 'wait', 'wait', 'wait'],
   ['switching', 'STANDBY', 'none', 'wait', 'revert', 'wait'],
   ['STANDBY', 'switching', 'none', 'wait', 'wait', 'wait'],
-] as const)('[F8.4] picks the next move for primary %s and standby %s, with a statement sent to %s', (primary, standby, to, ...wanted) => {
-  const now = {
-    primary,
-    standby,
-    sent: { primary: to === 'primary', standby: to === 'standby' },
-    isOverdue: false,
-  };
-  expect([forward(now), forward({ ...now, isOverdue: true }), backward(now)]).toEqual(wanted);
-});
+] as const)(
+  '[F8.4] picks the next move for primary %s and standby %s, with a statement sent to %s',
+  (primary, standby, to, ...wanted) => {
+    const now = {
+      primary,
+      standby,
+      sent: { primary: to === 'primary', standby: to === 'standby' },
+      isOverdue: false,
+    };
+    expect([forward(now), forward({ ...now, isOverdue: true }), backward(now)]).toEqual(wanted);
+  },
+);

@@ -65,8 +65,7 @@ export const hasHadRow = ({ status }: Tenant): boolean => Boolean(status?.tenant
  */
 export async function findTenant(c: Look, name: string): Promise<Found> {
   const object = await c.get(OBTenant, name);
-  if (object === undefined)
-    throw failed('TenantNotFound', `OBTenant "${name}" not found in this namespace`);
+  if (object === undefined) throw failed('TenantNotFound', `OBTenant "${name}" not found in this namespace`);
   const found = await lookUp(c, object);
   refuseOthersRow(found);
   const { db, row, isOwn } = found;

@@ -85,7 +85,11 @@ export function validate(spec: Spec, { name, namespace = '' }: Resource['metadat
         ),
       ),
     ),
-    ...rule(wantedSettings(spec).locality !== '', 'spec.pools', 'has no active pool; at least one is required'),
+    ...rule(
+      wantedSettings(spec).locality !== '',
+      'spec.pools',
+      'has no active pool; at least one is required',
+    ),
     ...rule(
       !isStandby(spec) || source !== '',
       'spec.source.tenant',

@@ -56,7 +56,10 @@ export const reviewPersonBy =
 export async function callerOf(request: IncomingMessage, ring: KeyRing): Promise<Caller> {
   const token = tokenOf(request.headers.authorization);
   if (token === undefined)
-    throw new Refusal('Unauthenticated', 'missing token; send it as Authorization: Bearer TOKEN, or as the basic auth password');
+    throw new Refusal(
+      'Unauthenticated',
+      'missing token; send it as Authorization: Bearer TOKEN, or as the basic auth password',
+    );
   if (!isServerToken(token)) return { purpose: 'person', token };
   const bearer = await readToken(ring, token);
   if (bearer === undefined) throw new Refusal('Unauthenticated', 'the token was not issued by this server');
@@ -80,14 +83,21 @@ function tokenOf(header: string | undefined): string | undefined {
 /** @throws RequestRefused `Forbidden` unless the caller's token has one of these purposes */
 export function allow(caller: Caller, ...purposes: TokenBearer['purpose'][]): void {
   if (!purposes.some((purpose) => purpose === caller.purpose))
-    throw new Refusal('Forbidden', `this request is allowed only for ${purposes.join(' and ')}, not for ${caller.purpose}`);
+    throw new Refusal(
+      'Forbidden',
+      `this request is allowed only for ${purposes.join(' and ')}, not for ${caller.purpose}`,
+    );
 }
 
 /** @throws RequestRefused `Forbidden` unless the caller is a worker or the workspace's agent pool */
 export function allowWorker(caller: Caller, pin: Pick<RunPin, 'executionMode' | 'agentPool'>): void {
   if (caller.purpose === 'worker') return;
   const isOfPool = caller.purpose === 'pool' && pin.executionMode === 'agent' && pin.agentPool === caller.id;
-  if (!isOfPool) throw new Refusal('Forbidden', 'this request is allowed only for a worker or the agent pool of the workspace');
+  if (!isOfPool)
+    throw new Refusal(
+      'Forbidden',
+      'this request is allowed only for a worker or the agent pool of the workspace',
+    );
 }
 
 /** @throws RequestRefused `Forbidden` unless the caller has the operation's token */

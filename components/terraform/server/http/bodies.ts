@@ -59,7 +59,10 @@ export async function* readBytes(request: IncomingMessage, maxBytes: number): As
 export function saidDigest(request: IncomingMessage): (found: string) => void {
   const said = request.headers[DIGEST_HEADER];
   if (typeof said !== 'string' || !DIGEST.test(said))
-    throw new Refusal('BadRequest', `header ${DIGEST_HEADER} must be the SHA-256 of the body, as 64 hexadecimal digits`);
+    throw new Refusal(
+      'BadRequest',
+      `header ${DIGEST_HEADER} must be the SHA-256 of the body, as 64 hexadecimal digits`,
+    );
   return (found) => {
     if (found !== said) throw new Refusal('DigestMismatch', `the body has digest ${found}, not ${said}`);
   };
@@ -77,5 +80,8 @@ export async function* withMd5(
   }
   const found = hash.digest('base64');
   if (found !== said)
-    throw new Refusal('DigestMismatch', `the body has Content-MD5 ${found}, but the request declared ${said ?? 'none'}`);
+    throw new Refusal(
+      'DigestMismatch',
+      `the body has Content-MD5 ${found}, but the request declared ${said ?? 'none'}`,
+    );
 }

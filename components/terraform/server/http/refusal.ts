@@ -36,7 +36,12 @@ export function answerOf(error: unknown): ErrorAnswer {
     return { status: OPERATION_ERRORS[reason], reason, message, isFault: false };
   }
   if (error instanceof StoreUnavailable)
-    return { status: 503, reason: 'Unavailable', message: 'the store is unavailable; try again', isFault: true };
+    return {
+      status: 503,
+      reason: 'Unavailable',
+      message: 'the store is unavailable; try again',
+      isFault: true,
+    };
   if (error instanceof StoreDamaged || error instanceof BlobMissing)
     return { status: 500, reason: 'Damaged', message: error.message, isFault: true };
   return {

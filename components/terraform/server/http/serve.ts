@@ -83,8 +83,7 @@ async function serve(
     await send(response, answer);
   } catch (error) {
     const answer = answerOf(error);
-    if (answer.isFault && !gone.signal.aborted)
-      log.error({ err: error, route: name }, 'request failed');
+    if (answer.isFault && !gone.signal.aborted) log.error({ err: error, route: name }, 'request failed');
     // The response has already started, so abort the connection to show the client that it is incomplete.
     if (response.headersSent) response.destroy();
     else refuse(answer);

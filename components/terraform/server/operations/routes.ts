@@ -302,7 +302,8 @@ async function readLog({ store, reviewPerson }: ServerContext, asked: AskedOfRun
     allowMost(caller, id, pin);
   }
   const stream = LOG_STREAMS.find((each) => each === parts[0]);
-  if (stream === undefined) throw new Refusal('BadRequest', `the valid streams are ${LOG_STREAMS.join(' and ')}`);
+  if (stream === undefined)
+    throw new Refusal('BadRequest', `the valid streams are ${LOG_STREAMS.join(' and ')}`);
   const offset = Number(query.get('offset') ?? 0);
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw new Refusal('BadRequest', 'offset must be a number of bytes');

@@ -21,7 +21,10 @@ export async function remoteOutputs(
 ): Promise<Answer> {
   const source = specs?.remoteData.find((each) => each.dataName === dataName)?.workspace;
   if (source === undefined)
-    throw new Refusal('Forbidden', `the pin of run ${run} has no remote outputs named ${JSON.stringify(dataName)}`);
+    throw new Refusal(
+      'Forbidden',
+      `the pin of run ${run} has no remote outputs named ${JSON.stringify(dataName)}`,
+    );
   const newest = await versions.newest(source);
   if (newest === undefined) throw new Refusal('NotStored', `the workspace of ${dataName} has no state`);
   const { outputs } = await lookThrough(versions.read(source, newest));

@@ -101,7 +101,10 @@ async function allowPerson(
   verb: PersonVerb,
 ): Promise<string> {
   if (caller.purpose !== 'person')
-    throw new Refusal('Forbidden', `this request is allowed only for a Kubernetes user, not for ${caller.purpose}`);
+    throw new Refusal(
+      'Forbidden',
+      `this request is allowed only for a Kubernetes user, not for ${caller.purpose}`,
+    );
   if (object === undefined)
     throw new Refusal('UnknownOperation', 'the server has no workspace with this UID: it has had no run yet');
   const review = await reviewPerson(caller.token, {

@@ -95,7 +95,11 @@ function keepHold(folder: string, mine: number, { beat }: HoldTimes): Hold {
         if (isMine || isLost) return;
         isLost = true;
         clearInterval(timer);
-        reject(new FolderTaken(`${folder} was taken over by another process, because this one appeared to be dead`));
+        reject(
+          new FolderTaken(
+            `${folder} was taken over by another process, because this one appeared to be dead`,
+          ),
+        );
       }, reject);
   }, beat);
   timer.unref();

@@ -21,7 +21,7 @@ export function describeContents(rig: StoreRig): void {
       }
     });
 
-    it('cannot be read through another workspace or another content\'s record [T9.1]', async () => {
+    it("cannot be read through another workspace or another content's record [T9.1]", async () => {
       const one = await rig.store.contents.keep(rig.workspace, bytesOf('one'));
       const other = await rig.store.contents.keep(rig.workspace, bytesOf('two'));
       await expect(

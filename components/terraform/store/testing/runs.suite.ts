@@ -28,7 +28,7 @@ export function describeRuns(rig: StoreRig): void {
       expect(await rig.store.runs.artefacts(run)).toEqual([stored]);
     });
 
-    it('are deleted seven days after they finish, except for the last apply\'s artifacts, and cannot be pinned again [T5.1]', async () => {
+    it("are deleted seven days after they finish, except for the last apply's artifacts, and cannot be pinned again [T5.1]", async () => {
       const plain = randomUUID();
       await rig.store.runs.pin(plain, rig.workspace, {});
       await rig.store.runs.putArtefact(

@@ -69,7 +69,7 @@ export function describeSlots(rig: StoreRig): void {
       ).toBe('done');
     });
 
-    it('is released as decided by a callback that sees the run\'s operations in the same transaction [T3.4] [T8.8]', async () => {
+    it("is released as decided by a callback that sees the run's operations in the same transaction [T3.4] [T8.8]", async () => {
       const { run, apply, turn } = await rig.startedApply();
       const kept = rig.store.slots.release(rig.workspace, {
         run,

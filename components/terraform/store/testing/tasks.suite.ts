@@ -87,7 +87,7 @@ export function describeTasks(rig: StoreRig): void {
       rig.later(MINUTE_MS);
       const whole = await rig.store.tasks.task(task);
       expect(whole).toMatchObject({ status: 'timeout' });
-      expect(whole!.message).toBe("scan did not report a result within 3600 s; last: at 45");
+      expect(whole!.message).toBe('scan did not report a result within 3600 s; last: at 45');
       expect(await reasonOf(rig.store.tasks.callback(task, { status: 'passed' }))).toBe('StageOver');
 
       const silent = await newTask();

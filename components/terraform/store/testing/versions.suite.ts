@@ -75,7 +75,7 @@ export function describeVersions(rig: StoreRig): void {
       expect(await rig.store.versions.list(rig.workspace)).toHaveLength(1);
     });
 
-    it('accepts a user\'s state only under the lock, with a higher serial or identical bytes [T9.2]', async () => {
+    it("accepts a user's state only under the lock, with a higher serial or identical bytes [T9.2]", async () => {
       const by = { lock: 'i', user: 'u' };
       const add = async (state: NewState, how = by) =>
         reasonOf(rig.store.versions.addByPerson(rig.workspace, how, state));
